@@ -6,6 +6,7 @@ use std::path::Path;
 use kab_evidence::clock::Mono;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::jsonl::{self, JsonlError};
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::oplog::OpRecord;
 use kab_evidence::record::{CellRecord, StepRecord};
 use kab_evidence::results::LoadResults;
@@ -65,7 +66,7 @@ fn cell(scheduled: u64) -> CellRecord {
     let now = Mono::now();
     let step = StepRecord {
         name: STEP.to_owned(),
-        verb: "load".to_owned(),
+        verb: StepVerb::Load,
         started: now,
         ended: Some(now),
         results: LoadResults { scheduled: Some(scheduled), ..LoadResults::default() }.into(),

@@ -118,3 +118,15 @@ fn each_path_exists() {
         paths.iter().filter(|path| !Path::new(ROOT).join(path).exists()).collect();
     assert!(paths.len() > 40 && missing.is_empty(), "{missing:?}");
 }
+
+#[test]
+fn the_cluster_and_the_operator_do_not_use_the_errors_of_steps() {
+    let users = |folder: &str| {
+        let mut files =
+            crate::common::files_below(&Path::new(ROOT).join("harness/runner/src").join(folder));
+        files.retain(|file| std::fs::read_to_string(file).unwrap().contains("StepError"));
+        files
+    };
+    let wrong = [users("cluster"), users("operator")].concat();
+    assert!(wrong.is_empty() && !users("steps").is_empty(), "{wrong:?}");
+}

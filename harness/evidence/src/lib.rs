@@ -7,7 +7,7 @@
 //! |---|---|
 //! | measure | [`clock`], [`id`], [`tenant`], [`process`], [`histogram`], [`exposition`] (Prometheus text) |
 //! | log (`raw/`) | [`oplog`], [`span`], [`watch`], [`series`], [`attempt`], [`store`], [`event`] |
-//! | summarise (`summary/`) | [`record`], [`capacity`], [`calibration`], [`host`]; [`results`] of steps, with their units in [`measure`] |
+//! | summarise (`summary/`) | [`record`], [`capacity`], [`calibration`], [`host`]; the [`kinds`] and [`results`] of steps, with their units in [`measure`] |
 //! | store (`storage/`) | [`folder`], [`suite`], [`jsonl`], [`lock`] |
 //! | read back | [`join`]: one trace per operation |
 //! | report a failure | [`error`]: an error with its causes, as text; [`credentials`]: what no text may contain |
@@ -18,6 +18,7 @@ pub mod exposition;
 pub mod histogram;
 pub mod id;
 pub mod join;
+pub mod kinds;
 pub mod measure;
 pub mod process;
 mod raw;

@@ -20,14 +20,14 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-/// A note on a field, which becomes a keyword of its JSON schema. A unit on a struct or a map applies
+/// A note on a field, which becomes a keyword of its JSON schema. A unit or a direction on a struct or a map applies
 /// to all numbers in it.
 #[derive(Debug, Clone, Copy)]
 pub enum Measure<'a> {
     /// Claims cannot read the field.
     Hidden,
     Bytes,
-    /// Nanoseconds.
+    /// Nanoseconds. A shorter time is always better.
     Duration,
     /// A fraction of 1.
     Share,
@@ -37,6 +37,15 @@ pub enum Measure<'a> {
     Cores,
     /// A number of samples, for which 0 means "no data".
     Samples,
+    /// Less is better, as for a failure or a cost. Leave the direction out if it depends on the test: an accepted request
+    /// is good in a test of availability, and bad in a test of permissions.
+    Lower,
+    /// Less is better for these keys of a map.
+    LowerFor(&'a [&'a str]),
+    /// More is better, as for a throughput.
+    Higher,
+    /// What other counts are a part of. In arithmetic, it leaves the direction to the other operand.
+    Total,
     /// The current name in claims. JSON files keep the field's name, and claims may use it, too.
     Renamed(&'a str),
     /// An earlier name, which claims may still use.
@@ -57,6 +66,10 @@ impl Transform for Measure<'_> {
             Self::Rate => ("x-unit", json!("perSecond")),
             Self::Cores => ("x-unit", json!("cores")),
             Self::Samples => ("x-unit", json!("samples")),
+            Self::Lower => ("x-better", json!("lower")),
+            Self::LowerFor(keys) => ("x-lower-keys", json!(keys)),
+            Self::Higher => ("x-better", json!("higher")),
+            Self::Total => ("x-better", json!("neither")),
             Self::Renamed(name) => ("x-name", json!(name)),
             Self::OldName(name) => ("x-old-name", json!(name)),
             Self::Keys(keys) => ("x-keys", json!(keys)),

@@ -112,3 +112,14 @@ fn the_error_names_a_malformed_report() {
     let error = past::runs(&folder, &record).unwrap_err().to_string();
     assert!(error.contains("write-anatomy/report.json") && error.contains("kab report"), "{error}");
 }
+
+#[test]
+fn all_numbers_include_the_cpu_time_that_did_not_change() {
+    let dir = copy_fixture("version-2/suite");
+    let comparison = compared(dir.path(), dir.path());
+    let has_row = |text: &str| {
+        text.lines().any(|line| line.starts_with("| CPU time") && line.ends_with("s |"))
+    };
+    assert!(has_row(&comparison.all()), "{}", comparison.all());
+    assert!(!has_row(&comparison.markdown()));
+}

@@ -11,6 +11,7 @@ use kab_evidence::credentials::{redact, registered};
 use kab_evidence::event::{Event, EventKind};
 use kab_evidence::folder::{CellFolder, FolderError, RunFolder};
 use kab_evidence::jsonl::{self, JsonlError, JsonlWriter};
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::oplog::OpRecord;
 use kab_evidence::record::{CellRecord, Conditions, CutShort, RunRecord, RunState, StepRecord};
 use kab_evidence::results::StepResults;
@@ -101,13 +102,13 @@ impl Recorder {
         })
     }
 
-    /// Records that the step `name` starts now. `verb` is its type, such as `load`.
-    pub fn step_started(&self, name: &str, verb: &str) -> Result<(), RecorderError> {
+    /// Records that the step `name` starts now.
+    pub fn step_started(&self, name: &str, verb: StepVerb) -> Result<(), RecorderError> {
         self.event(EventKind::StepStarted { step: name.to_owned() });
         self.update_cell(|cell| {
             cell.steps.push(StepRecord {
                 name: name.to_owned(),
-                verb: verb.to_owned(),
+                verb,
                 started: Mono::now(),
                 ended: None,
                 results: StepResults::default(),

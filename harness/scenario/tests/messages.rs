@@ -20,6 +20,18 @@ fn scenario(cluster: &str, step: &str) -> String {
     )
 }
 
+#[test]
+fn only_a_headline_without_a_direction_gets_a_warning() {
+    let warning = |fields: &str| {
+        let headline = format!("headline: {{ what: h, {fields} }}, question:");
+        dry_run(&scenario("", "request: { path: /version }").replace("question:", &headline)).err()
+    };
+    assert!(warning("value: s.outcomes.applied - 1").unwrap().contains("guess that less"));
+    assert!(warning("value: s.count").unwrap().contains("does not know"));
+    assert_eq!(warning("value: s.outcomes.applied - 1, better: lower"), None);
+    assert_eq!(warning("value: s.took"), None);
+}
+
 /// Returns the plan, or else the errors or the first warning.
 fn dry_run(text: &str) -> Result<String, String> {
     let loaded = load_text("a.yaml", text.to_owned(), None, &[]);

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use kab_scenario::measure::better;
+use kab_scenario::measure::Declared;
 use kab_scenario::model::Headline;
 use kab_scenario::{LoadedSuite, Plan, load_suite};
 
@@ -53,7 +53,8 @@ fn every_risk_has_its_evidence_its_arms_and_a_control() {
         );
         let has_direction = |headline: &Headline| {
             let mut values = headline.overrides.values().chain([&headline.value]);
-            headline.better.is_some() || values.all(|value| better(value).is_some())
+            headline.better.is_some()
+                || values.all(|value| Declared::of(spec).better(value).is_some())
         };
         require("`better` in its headline", spec.headline.iter().all(has_direction));
         if spec.risk.is_none() {

@@ -78,13 +78,14 @@ pub fn evaluate(folder: &RunFolder) -> Result<Evaluation, FolderError> {
                 .map_err(|problems| problems.to_string())
         });
     match loaded {
-        Ok(loaded) => {
+        Ok(mut loaded) => {
             let changed = "scenario.yaml in the run folder has changed since the run.";
             let same = loaded.sha256 == record.scenario.sha256;
             // The plan is only needed to find the unfinished cells of a stopped run.
             let stopped = same && record.state != RunState::Complete;
             let plan = stopped.then(|| Plan::new(&loaded, record.scenario.seed).ok()).flatten();
             let scenario_problem = (!same).then(|| changed.to_owned());
+            tone::apply_problem_defaults(&mut loaded.scenario.spec);
             let evaluation = evaluate_with(
                 folder,
                 &loaded.scenario.spec.claims,
@@ -111,20 +112,24 @@ pub fn reevaluate(StoredRun { evaluation: mut stored, plan }: StoredRun) -> Eval
         .flat_map(|cell| &mut cell.steps)
         .for_each(StepMeasurements::mark_deadline);
     merge_closed_loop_notes(&stored.record, &mut stored.notes);
-    let Some(plan) = plan else { return stored };
+    let Some(mut plan) = plan else { return stored };
+    tone::apply_problem_defaults(&mut plan.scenario.spec);
     let finished = finished(&stored.record, Some(&plan));
-    decide(&mut stored.record, &plan.scenario.spec.claims, &stored.cells, &finished);
+    // Only a cell without other problems can have a stored verdict that is decided.
+    let state = |(cell, is_finished): (&CellRecord, bool)| {
+        let mut verdicts = stored.record.verdicts.iter().filter(|verdict| verdict.cell == cell.id);
+        let has_other_problems = verdicts.all(|verdict| verdict.verdict == Verdict::Inconclusive);
+        CellState { is_finished, has_other_problems }
+    };
+    let states: Vec<_> = stored.record.cells.iter().zip(finished).map(state).collect();
+    decide(&mut stored.record, &plan.scenario.spec.claims, &stored.cells, &states);
     interpret(stored, plan.scenario)
 }
 
 /// Adds what the verdicts mean for the risk, the remedies and the limits of `scenario`.
-fn interpret(
-    mut evaluation: Evaluation,
-    Scenario { metadata, mut spec, .. }: Scenario,
-) -> Evaluation {
-    tone::apply_problem_defaults(&mut spec);
-    cut_short::withdraw_others(&mut evaluation.record, &spec.claims);
-    saturation::withdraw_failures(&mut evaluation.record, &spec, &evaluation.cells);
+fn interpret(mut evaluation: Evaluation, Scenario { metadata, spec, .. }: Scenario) -> Evaluation {
+    cut_short::withdraw_others(&mut evaluation.record, &spec.claims, &evaluation.cells);
+    saturation::explain_failures(&mut evaluation.record, &spec, &evaluation.cells);
     expect_remedies(&mut evaluation.record, &spec);
     Evaluation {
         risk: Some(Risk {
@@ -192,7 +197,7 @@ fn evaluate_with(
     );
 
     let finished = finished(&record, plan);
-    let stopped = unfinished::why(&record);
+    let mut states = Vec::new();
     let mut cells = Vec::with_capacity(record.cells.len());
     for (index, done) in finished.iter().enumerate() {
         let (mut measured, unreadable) = measure(folder, &record.cells[index]);
@@ -209,19 +214,22 @@ fn evaluate_with(
         problems.extend(idle_writes(&measured, claims));
         problems
             .extend(missing_evidence(&folder.cell(&record.cells[index].id), &record.cells[index]));
+        problems.extend(unreadable);
+        let has_other_problems = !problems.is_empty() || !record.validity.is_valid();
+        states.push(CellState { is_finished: *done, has_other_problems });
         if record.cells[index].limit.is_some() {
             // In a limit search, failed steps are the result and do not invalidate the cell.
             cells.push(measured);
             continue;
         }
-        let stopped = stopped.clone().filter(|_| !done);
-        let problems = stopped.into_iter().chain(problems).chain(unreadable);
+        let stopped = unfinished::problems(&record, &record.cells[index], *done);
+        let problems = stopped.into_iter().chain(problems);
         add_problems(&mut record.cells[index].validity, problems);
         record.cells[index].validity.crashes = crashes;
         cells.push(measured);
     }
 
-    decide(&mut record, claims, &cells, &finished);
+    decide(&mut record, claims, &cells, &states);
     let mut notes: Vec<_> = unfinished::note(&record, &finished, plan).into_iter().collect();
     notes.extend(resumed::notes(&record));
     notes.extend(exits::notes(&record, &events));
@@ -244,26 +252,43 @@ fn evaluate_with(
     })
 }
 
+struct CellState {
+    is_finished: bool,
+    /// Whether its measurements would be invalid even if it had finished.
+    has_other_problems: bool,
+}
+
 /// Writes the verdict on each of `claims` in each cell into `record`.
-fn decide(record: &mut RunRecord, claims: &[Claim], cells: &[CellMeasurements], finished: &[bool]) {
-    let cells: Vec<_> = cells.iter().map(|cell| (cell, Paths::of(cell))).collect();
-    record.verdicts = claims
-        .iter()
-        .flat_map(|claim| cells.iter().zip(&record.cells).map(move |pair| (claim, pair)))
-        .filter(|(claim, (_, cell))| claim.applies_to(&cell.system, &cell.axes))
-        .filter(|(claim, (_, cell))| !lacks_watchers(claim, cell))
-        .filter(|(claim, (_, cell))| cell.limit.iter().all(|limit| limit.claim == claim.id))
-        .filter_map(|(claim, ((measured, paths), cell))| {
+fn decide(
+    record: &mut RunRecord,
+    claims: &[Claim],
+    cells: &[CellMeasurements],
+    states: &[CellState],
+) {
+    let paths: Vec<_> = cells.iter().map(Paths::of).collect();
+    let mut verdicts = Vec::new();
+    for claim in claims {
+        for (index, (cell, measured)) in record.cells.iter().zip(cells).enumerate() {
+            let applies = claim.applies_to(&cell.system, &cell.axes)
+                && !lacks_watchers(claim, cell)
+                && cell.limit.iter().all(|limit| limit.claim == claim.id);
+            if !applies {
+                continue;
+            }
+            let paths = &paths[index];
             let problems = [&record.validity, &cell.validity].map(|v| v.invalid_because.as_slice());
             let verdict = evaluate_at(claim, &cell.axes, measured, paths, &problems.concat());
-            match &cell.limit {
-                Some(limit) => Some(refuted_by_failure(verdict, &limit.reason)),
-                None if claim.control && cut_short::lacks_steps(cell, &verdict) => None,
-                None => unfinished::failed_control(record, cell, measured, claim).or(Some(verdict)),
-            }
-        })
-        .collect();
-    apply_controls_by_group(record, claims, finished);
+            verdicts.push(match &cell.limit {
+                Some(limit) => refuted_by_failure(verdict, &limit.reason),
+                None if claim.control && cut_short::lacks_steps(cell, &verdict, paths) => continue,
+                None if states[index].has_other_problems => verdict,
+                None => unfinished::failed_control(record, cell, measured, paths, claim)
+                    .unwrap_or(verdict),
+            });
+        }
+    }
+    record.verdicts = verdicts;
+    apply_controls_by_group(record, claims, &paths, states);
 }
 
 /// Refutes the claim at an axis value where the steps failed, although they work with a lower one.
@@ -275,19 +300,25 @@ fn refuted_by_failure(verdict: VerdictRecord, reason: &str) -> VerdictRecord {
 /// Applies control checks within each group of comparable cells. Another version, database or
 /// remedy is another system. Unfinished cells form their own group, so that they do not affect
 /// finished ones.
-fn apply_controls_by_group(record: &mut RunRecord, claims: &[Claim], finished: &[bool]) {
+fn apply_controls_by_group(
+    record: &mut RunRecord,
+    claims: &[Claim],
+    paths: &[Paths],
+    states: &[CellState],
+) {
+    let cells: Vec<_> = record.cells.iter().zip(paths).collect();
     let subject = |verdict: &VerdictRecord| {
-        let mut cells = record.cells.iter().zip(finished);
-        let (cell, finished) = cells.find(|(cell, _)| cell.id == verdict.cell)?;
+        let mut cells = record.cells.iter().zip(states);
+        let (cell, state) = cells.find(|(cell, _)| cell.id == verdict.cell)?;
         let servers =
             [KUBERNETES, ETCD, DATASTORE, REMEDY].map(|axis| cell.axes.get(axis).map(plain));
-        Some((*finished, servers))
+        Some((state.is_finished, servers))
     };
     let subjects: Vec<_> = record.verdicts.iter().map(subject).collect();
     for of in subjects.iter().collect::<BTreeSet<_>>() {
         let indices: Vec<_> = (0..subjects.len()).filter(|at| subjects[*at] == *of).collect();
         let mut verdicts: Vec<_> = indices.iter().map(|at| record.verdicts[*at].clone()).collect();
-        control::apply_controls(&mut verdicts, claims, &record.cells);
+        control::apply_controls(&mut verdicts, claims, &cells);
         for (index, verdict) in indices.into_iter().zip(verdicts) {
             record.verdicts[index] = verdict;
         }

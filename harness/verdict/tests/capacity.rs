@@ -133,3 +133,12 @@ fn a_probe_without_data_is_invalid() {
     assert!(matches!(evaluate(HOLD, &unwritten), ProbeOutcome::Invalid(_)));
     assert!(Objective::new("a b", Duration::ZERO).is_err());
 }
+
+#[test]
+fn a_probe_without_a_success_meets_no_objective() {
+    for (outcome, is_valid) in [(Outcome::Ok, true), (Outcome::Indeterminate, false)] {
+        let run = search(&[(40.0, ProbeResult::Held, PLAIN, outcome), BROKE]);
+        let result = evaluated(&run, "creates.capacity.held > 1.0", "creates.capacity.held < 1.0");
+        assert_eq!(result.record.cells[0].validity.is_valid(), is_valid);
+    }
+}

@@ -278,7 +278,7 @@ fn with_headline(count: u64, is_closed: bool, fields: &str) -> RunResults {
 }
 
 #[test]
-fn a_fall_is_judged_by_the_measurement_or_by_the_scenario_and_never_guessed() {
+fn a_fall_is_judged_by_the_measurement_or_by_the_scenario() {
     for (is_closed, fields, expected) in [
         (true, "value: write.ops.ok", Some(Trend::Worse)),
         (true, "value: write.ops.sent", Some(Trend::Worse)),
@@ -316,5 +316,27 @@ fn the_count_of_a_closed_loop_is_compared_without_being_the_headline() {
         let [a, b] =
             [300, 30].map(|count| with_headline(count, is_closed, "value: write.ops.failed"));
         assert_eq!(changes(&[a], &[b]).unwrap().regression, is_closed);
+    }
+}
+
+#[test]
+fn a_rise_without_a_known_direction_is_a_regression_and_the_guess_is_named() {
+    for (better, is_guess) in [("", true), (", better: neither", false)] {
+        let fields = format!("value: write.ops.scheduled / 5{better}");
+        let [a, b] = [30, 300].map(|count| with_headline(count, false, &fields));
+        let found = changes(&[a], &[b]).unwrap();
+        let says_so = found.not_compared.iter().any(|number| number.gap == Gap::AssumedDirection);
+        assert_eq!((found.regression, says_so), (is_guess, is_guess), "{fields}");
+    }
+}
+
+#[test]
+fn a_busy_machine_explains_neither_any_factor_nor_a_fall_to_zero() {
+    for (count, is_regression) in [(200, false), (101, true), (100, true)] {
+        let [a, mut b] = [300, count].map(|count| {
+            with_headline(count, false, "value: (write.ops.ok - 100) / 5, better: higher")
+        });
+        b.record.cells[0].pressure.as_mut().unwrap().busy_cores += 0.5;
+        assert_eq!(changes(&[a], &[b]).unwrap().regression, is_regression, "{count}");
     }
 }

@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr)]
 
 mod alarm;
+mod blind_spots;
 mod capacity;
 mod change;
 mod compare;

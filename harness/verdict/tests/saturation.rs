@@ -1,9 +1,11 @@
 //! Tests of capacity on a machine with two cores.
 
 use kab_evidence::record::{Verdict, VerdictRecord};
+use kab_evidence::series::UP;
 use kab_scenario::{Plan, load_text};
-use kab_verdict::{StoredRun, reevaluate};
+use kab_verdict::{Evaluation, StoredRun, reevaluate};
 
+use crate::support::servers::{healthy, histogram, sample};
 use crate::support::{Synthetic, evaluated};
 
 /// Returns the verdict on a claim that all `wanted` writes succeed, in a run with 200.
@@ -18,6 +20,19 @@ fn verdict_on_disk(
     busy_cores: f64,
     millis: [i64; 2],
 ) -> VerdictRecord {
+    let mut evaluation = evaluated(&Synthetic::flawless(200), &[]);
+    evaluation.cells[0].pressure.as_mut().unwrap().busy_cores = busy_cores;
+    for step in &mut evaluation.cells[0].steps {
+        let servers = step.servers.get_or_insert_default();
+        [servers.wal_fsync, servers.backend_commit] = millis.map(|mean| {
+            serde_json::from_value(serde_json::json!({ "count": 100, "mean": mean * 1_000_000 }))
+                .unwrap()
+        });
+    }
+    judged(evaluation, &format!("write.ops.ok >= {wanted}"), is_capacity)
+}
+
+fn judged(mut evaluation: Evaluation, good: &str, is_capacity: bool) -> VerdictRecord {
     let scenario = format!(
         "
 apiVersion: kab.dev/v1alpha1
@@ -28,19 +43,10 @@ spec:
   systems: [naive]
   steps: [{{ name: write, load: {{ rate: 10/s, duration: 20s }} }}]
   claims:
-    - {{ id: enough, statement: c, capacity: {is_capacity}, confirmed: write.ops.ok >= {wanted}, refuted: write.ops.ok < {wanted} }}
+    - {{ id: enough, statement: c, capacity: {is_capacity}, confirmed: '{good}', refuted: '!({good})' }}
 "
     );
-    let mut evaluation = evaluated(&Synthetic::flawless(200), &[]);
     evaluation.record.conditions.host.cores = 2;
-    evaluation.cells[0].pressure.as_mut().unwrap().busy_cores = busy_cores;
-    for step in &mut evaluation.cells[0].steps {
-        let servers = step.servers.get_or_insert_default();
-        [servers.wal_fsync, servers.backend_commit] = millis.map(|mean| {
-            serde_json::from_value(serde_json::json!({ "count": 100, "mean": mean * 1_000_000 }))
-                .unwrap()
-        });
-    }
     let plan = Plan::new(&load_text("a.yaml", scenario, None, &[]).unwrap(), 1).unwrap();
     reevaluate(StoredRun { evaluation, plan: Some(plan) }).record.verdicts.remove(0)
 }
@@ -72,4 +78,45 @@ fn a_failure_on_a_slow_disk_names_the_disk_and_not_the_cores() {
         );
     }
     assert!(!verdict_on_disk(200, true, 1.6, [40, 300]).reason.contains("disk"));
+}
+
+#[test]
+fn the_slowest_member_of_etcd_is_named() {
+    for (seconds_per_sync, is_named) in [(0.2, true), (0.001, false)] {
+        let mut run = Synthetic::flawless(200);
+        run.series = healthy();
+        for scrape in 0..=32u32 {
+            let (seconds, sum) =
+                (f64::from(scrape) * 2.0 - 1.0, f64::from(scrape) * seconds_per_sync);
+            run.series.push(sample(seconds, "etcd-2", UP, 1.0));
+            run.series.push(sample(seconds, "etcd-2", "process_start_time_seconds", 1e9));
+            for kind in ["wal_fsync", "backend_commit"] {
+                let metric = format!("etcd_disk_{kind}_duration_seconds");
+                run.series.push(histogram(
+                    seconds,
+                    "etcd-2",
+                    &metric,
+                    sum,
+                    &[(1.0, scrape.into())],
+                ));
+            }
+        }
+        let reason = judged(evaluated(&run, &[]), "write.ops.ok >= 300", true).reason;
+        assert_eq!(reason.starts_with("The disk was slow: etcd-2 waited"), is_named, "{reason}");
+    }
+}
+
+#[test]
+fn only_a_failed_claim_about_speed_names_a_busy_machine() {
+    for (other_work, good, is_named) in [
+        (1.0, r#"write.response.max < duration("1ms")"#, true),
+        (0.0, r#"write.response.max < duration("1ms")"#, false),
+        (1.0, r#"write.response.max < duration("1s")"#, false),
+        (1.0, "write.ops.scheduled == 7", false),
+    ] {
+        let mut run = Synthetic::flawless(200);
+        run.record.cells[0].pressure.as_mut().unwrap().busy_cores += other_work;
+        let found = judged(evaluated(&run, &[]), good, false);
+        assert_eq!(found.short_reason().contains("The machine was busy"), is_named, "{found:#?}");
+    }
 }

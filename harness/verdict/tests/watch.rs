@@ -552,3 +552,29 @@ fn each_watcher_of_a_tenant_must_receive_the_changes_of_that_tenant_only() {
     let lossy = check(vec![Ask(10), Event(3)]);
     assert_eq!((broken(&lossy), lossy.groups[0].account.lost), (only(Guarantee::Resumable), 1));
 }
+
+#[test]
+fn an_acknowledged_delete_is_expected_even_if_no_stream_shows_it() {
+    let relists =
+        vec![Ask(5), Event(0), End(StreamEnd::Failed), List(11, vec![0]), Ask(11), Event(2)];
+    let starts_later = vec![List(11, vec![0]), Ask(11), Event(2)];
+    // The counts are those of expected, lost, pending and coalesced events.
+    for (items, counts) in [
+        (vec![Ask(5), Event(0), Event(1), Event(2)], [3, 0, 0, 0]),
+        (vec![Ask(5), Event(0), Event(2)], [3, 1, 0, 0]),
+        (vec![Ask(5), Event(0)], [3, 0, 2, 0]),
+        (relists, [3, 0, 0, 1]),
+        (starts_later, [1, 0, 0, 0]),
+    ] {
+        let run = Run { deletes: vec![1], sequential: true, ..Run::of([10, 11, 12], items) };
+        let watch = run.check();
+        let events = &watch.account;
+        assert_eq!(
+            [events.expected, events.lost, events.pending, events.coalesced],
+            counts,
+            "{run:?}"
+        );
+        assert_eq!(broken(&watch).contains(&Guarantee::Reliable), counts[1] > 0, "{run:?}");
+        assert!(events.is_balanced());
+    }
+}

@@ -48,7 +48,7 @@ pub struct Compare {
     /// Folder of the second one; kab reports how it differs from the first.
     #[arg(value_name = "B")]
     pub b: PathBuf,
-    /// Print all verdicts and headline numbers side by side, also those that did not change.
+    /// Print all verdicts and compared numbers side by side, also those that did not change.
     #[arg(long, conflicts_with = "json")]
     pub all: bool,
     /// Print JSON instead of Markdown.

@@ -173,8 +173,7 @@ fn finish(
         let rendered = write_reports(&folder)?;
         // A run that failed before its first step has no verdicts worth printing.
         let began = rendered.evaluation.record.cells.iter().any(|cell| !cell.steps.is_empty());
-        let is_as_expected = RunOutcome::of(&rendered.evaluation.record) == RunOutcome::AsExpected;
-        let exit = match briefly.zip(rendered.brief.as_ref().filter(|_| is_as_expected)) {
+        let exit = match briefly.zip(rendered.brief.as_ref()) {
             Some((run, brief)) => {
                 anstream::eprint!("\n{}", brief.text(&run.position(), Mono::now().since(start)));
                 Exit::AsExpected

@@ -74,6 +74,10 @@ const TESTS: Variables = &[
     ),
     ("KAB_REQUIRE_KIND", "`1`: adds `kind` to that list; each need has such a variable"),
     ("KAB_CHROMIUM", "Path of Chromium [default: from `PATH`]"),
+    (
+        "KAB_LOST_VIEW",
+        "Part of a name, which selects cases of the test in which steps lose their server",
+    ),
     ("KAB_TEST_SEED", "Seed of the durability tests"),
     ("KAB_TEST_SEARCH", "Number of random seeds for the durability tests"),
 ];

@@ -16,6 +16,7 @@ mod full_disk;
 mod generated;
 mod in_containers;
 mod kubeconfig;
+mod lost_view;
 mod manual;
 mod memory;
 mod must_find;

@@ -37,3 +37,15 @@ fn a_load_that_mostly_changes_nothing_is_invalid_unless_a_claim_reads_that() {
     );
     assert_eq!(output.code, Some(3));
 }
+
+#[test]
+fn deletes_that_no_watcher_receives_are_expected_and_an_empty_list_has_no_attempts() {
+    let sandbox = Sandbox::new();
+    let output = sandbox.run(&["harness/cli/tests/with_servers/lost-events.yaml"], &[]).wait();
+    let verdicts = sandbox.completed_record(&output).verdicts;
+    assert_eq!(
+        Vec::from_iter(verdicts.iter().map(|one| one.verdict)),
+        [Verdict::Confirmed; 2],
+        "{verdicts:#?}"
+    );
+}

@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::clock::Mono;
+use crate::kinds::FaultKind;
 
 /// One line of `events.jsonl`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -55,7 +56,8 @@ pub enum EventKind {
     /// The scenario injected a fault into a process or a subscriber.
     Fault {
         /// For example `kill`, `stop`, `continue`, `restart` or `refuse`.
-        fault: String,
+        #[schemars(with = "String")]
+        fault: FaultKind,
         /// For example `webhook` or `subscriber-0`.
         target: String,
         /// `None` if the target is not a process.

@@ -14,16 +14,21 @@ use crate::measure::Measure;
 #[serde(default, rename_all = "camelCase")]
 pub struct ContendResults {
     /// Increments that the server confirmed.
+    #[schemars(transform = Measure::Higher)]
     pub acknowledged: u64,
     /// Attempts that were rejected because of another writer's change.
+    #[schemars(transform = Measure::Lower)]
     pub conflicts: u64,
     /// Attempts with an unknown outcome.
+    #[schemars(transform = Measure::Lower)]
     pub indeterminate: u64,
     /// Attempts that failed for a reason other than a conflict.
     pub refused: u64,
     /// Acknowledged increments that the counters lack; `None` if a counter was unreadable.
+    #[schemars(transform = Measure::Lower)]
     pub lost: Option<u64>,
     /// Increments in the counters that no attempt explains.
+    #[schemars(transform = Measure::Lower)]
     pub invented: Option<u64>,
     /// The measurements of each round, in order, under keys such as `w8` for eight writers.
     #[serde(rename = "with")]
@@ -59,18 +64,24 @@ pub struct SimulationFit {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct TransferResults {
+    #[schemars(transform = Measure::Total)]
     pub clients: usize,
     /// Transfers that the clients completed.
+    #[schemars(transform = Measure::Higher)]
     pub transfers: u64,
     /// Clients that were killed during a transfer.
     pub interrupted: usize,
     /// Pairs with a wrong total before stored intents were completed.
     /// An intent is a third object that describes the transfer, so that kab can finish it.
+    #[schemars(transform = Measure::Lower)]
     pub half_done: Option<usize>,
     /// Pairs with a wrong total at the end.
+    #[schemars(transform = Measure::Lower)]
     pub broken: Option<usize>,
     /// Sum of the amounts that pairs lost.
+    #[schemars(transform = Measure::Lower)]
     pub vanished: Option<u64>,
     /// Sum of the amounts that pairs gained.
+    #[schemars(transform = Measure::Lower)]
     pub appeared: Option<u64>,
 }

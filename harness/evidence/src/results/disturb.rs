@@ -3,6 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::measure::Measure;
+
 /// Results of a `disturb` step. A *life* is create, update, delete and create again of one object.
 /// A *case* is a life with one fault.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -16,14 +18,17 @@ pub struct DisturbResults {
     /// Whether the life included a change of the spec.
     pub updated: bool,
     /// Bugs that show without a fault.
+    #[schemars(transform = Measure::Lower)]
     pub undisturbed_bugs: usize,
     /// Kinds whose number of objects differs between undisturbed lives. They are not compared.
     pub varying_kinds: usize,
     /// Cases that have a result.
     pub cases: usize,
     /// Cases that ended in a wrong state.
+    #[schemars(transform = Measure::Lower)]
     pub failed: usize,
     /// Cases in which the operator did not repair a child, and did not have to.
+    #[schemars(transform = Measure::Lower)]
     pub unrepaired: usize,
     /// Cases that ran without a result.
     pub undecided: usize,

@@ -38,10 +38,10 @@ pub struct EtcdResults {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct DatabaseSize {
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub size: u64,
     /// The part that a defragmentation would keep.
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub in_use: u64,
 }
 

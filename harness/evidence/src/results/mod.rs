@@ -23,6 +23,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::credentials::{Credentials, registered};
+use crate::kinds::StepVerb;
 
 pub use concurrency::*;
 pub use disturb::*;
@@ -36,61 +37,61 @@ pub use traffic::*;
 /// The result type of a step verb.
 pub trait VerbResults: Serialize + DeserializeOwned + Default {
     /// The values of `verb` in the step records that have results of this type.
-    const VERBS: &[&str];
+    const VERBS: &[StepVerb];
 }
 
 macro_rules! verbs {
     (
-        measured { $($measured:ty: $verb:literal,)* }
-        internal { $($internal:ty: $verbs:expr,)* }
+        measured { $($measured:ty: $verb:ident,)* }
+        internal { $($internal:ty: [$($verbs:ident),*],)* }
     ) => {
         $(impl VerbResults for $measured {
-            const VERBS: &[&str] = &[$verb];
+            const VERBS: &[StepVerb] = &[StepVerb::$verb];
         })*
         $(impl VerbResults for $internal {
-            const VERBS: &[&str] = &$verbs;
+            const VERBS: &[StepVerb] = &[$(StepVerb::$verbs),*];
         })*
 
         /// Returns true if claims read the results of a step whose record has this `verb`.
-        pub fn is_measured(verb: &str) -> bool {
-            [$($verb),*].contains(&verb)
+        pub fn is_measured(verb: &StepVerb) -> bool {
+            matches!(verb, $(StepVerb::$verb)|*)
         }
 
         /// Returns the schema of the results of each such verb, which names its measurements.
-        pub fn schemas(generator: &mut SchemaGenerator) -> Vec<(&'static str, Schema)> {
-            vec![$(($verb, generator.subschema_for::<$measured>())),*]
+        pub fn schemas(generator: &mut SchemaGenerator) -> Vec<(StepVerb, Schema)> {
+            vec![$((StepVerb::$verb, generator.subschema_for::<$measured>())),*]
         }
     };
 }
 
-// Records call `request` "attempt", and `scanFiles` "canary". `webhook` has no results.
+// `webhook` has no results.
 verbs! {
     // Each field is a measurement; see `crate::measure`.
     measured {
-        AccessResults: "access",
-        ApplyResults: "apply",
-        AuditResults: "audit",
-        BoundaryResults: "boundary",
-        ContendResults: "contend",
-        CopyResults: "copy",
-        DisturbResults: "disturb",
-        EtcdResults: "etcd",
-        FaultResults: "fault",
-        ScanFilesResults: "canary",
-        ServersResults: "servers",
-        SqlResults: "sql",
-        TransferResults: "transfer",
-        WaitResults: "wait",
+        AccessResults: Access,
+        ApplyResults: Apply,
+        AuditResults: Audit,
+        BoundaryResults: Boundary,
+        ContendResults: Contend,
+        CopyResults: Copy,
+        DisturbResults: Disturb,
+        EtcdResults: Etcd,
+        FaultResults: Fault,
+        ScanFilesResults: ScanFiles,
+        ServersResults: Servers,
+        SqlResults: Sql,
+        TransferResults: Transfer,
+        WaitResults: Wait,
     }
     // Only the evaluation reads these, together with the step's files.
     internal {
-        CheckResults: ["check"],
-        HistoryResults: ["history"],
-        LoadResults: ["load", "probe"],
-        RequestResults: ["attempt"],
-        SearchResults: ["search"],
-        SeedResults: ["seed"],
-        SubscribeResults: ["subscribe"],
+        CheckResults: [Check],
+        HistoryResults: [History],
+        LoadResults: [Load, Probe],
+        RequestResults: [Request],
+        SearchResults: [Search],
+        SeedResults: [Seed],
+        SubscribeResults: [Subscribe],
     }
 }
 
@@ -99,7 +100,21 @@ verbs! {
 #[serde(transparent)]
 pub struct StepResults(BTreeMap<String, Value>);
 
+/// The key under which a step stores why it could not observe.
+const UNREADABLE: &str = "unreadable";
+
 impl StepResults {
+    /// Marks the results of a step that could not read what it should observe. They must contain no count.
+    #[must_use]
+    pub fn unreadable(mut self, why: String) -> Self {
+        self.0.insert(UNREADABLE.to_owned(), why.into());
+        self
+    }
+
+    pub fn why_unreadable(&self) -> Option<&str> {
+        self.0.get(UNREADABLE)?.as_str()
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

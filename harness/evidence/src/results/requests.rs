@@ -35,6 +35,7 @@ pub struct RequestResults {
 pub struct ApplyResults {
     /// Objects that were applied or deleted.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Total)]
     pub objects: Option<u64>,
     /// Total size of the request bodies.
     #[schemars(transform = Measure::Bytes)]
@@ -63,11 +64,12 @@ pub struct ReadyTimes {
 pub struct BoundaryResults {
     pub requests: usize,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Higher)]
     pub accepted: Option<LargestAccepted>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refused: Option<SmallestRejected>,
     /// The smallest body that each component rejected, in bytes, in ascending order.
-    #[schemars(with = "ByVariant<Layer, u64>", transform = Measure::Bytes)]
+    #[schemars(with = "ByVariant<Layer, u64>", transform = Measure::Bytes, transform = Measure::Higher)]
     pub layers: Map<String, Value>,
 }
 
@@ -94,10 +96,10 @@ pub struct LargestAccepted {
 #[serde(default, rename_all = "camelCase")]
 pub struct SmallestRejected {
     /// Bytes of filler.
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Higher)]
     pub filler: Option<u64>,
     /// Bytes of the whole body.
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Higher)]
     pub body: u64,
     pub status: Option<u16>,
     /// The name of the outcome, such as `invalid`.
@@ -107,6 +109,19 @@ pub struct SmallestRejected {
     /// The error message of the rejection.
     #[serde(rename = "says")]
     pub message: String,
+}
+
+impl SmallestRejected {
+    /// Returns true if a request of any size could have failed in this way.
+    pub fn may_have_other_cause(&self) -> bool {
+        match Layer::of(self.status, &self.message) {
+            Some(Layer::NoResponse) => true,
+            // A policy that limits the size also responds with 403, but only the authorizer says "cannot".
+            Some(Layer::Other) if self.status == Some(403) => self.message.contains(" cannot "),
+            Some(Layer::Other) => matches!(self.status, Some(401 | 404 | 429 | 500..)),
+            _ => false,
+        }
+    }
 }
 
 /// Results of an `sql` step, which sends statements to PostgreSQL.
@@ -130,5 +145,14 @@ pub struct SqlResults {
     pub number: Option<f64>,
     /// Successful executions during `repeat`.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Higher)]
     pub repeated: Option<u64>,
+}
+
+impl SqlResults {
+    /// Returns false if the connection failed (class 08), or the server was stopping (57P).
+    pub fn has_response(&self) -> bool {
+        let is_unavailable = ["08", "57P"].iter().any(|class| self.state.starts_with(class));
+        self.ok || !(self.state.is_empty() || is_unavailable)
+    }
 }

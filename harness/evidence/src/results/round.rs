@@ -11,32 +11,40 @@ use crate::measure::Measure;
 pub struct Round {
     pub writers: u32,
     /// Increments that the server confirmed.
+    #[schemars(transform = Measure::Higher)]
     pub acknowledged: u64,
     /// Increments for which every attempt failed.
+    #[schemars(transform = Measure::Lower)]
     pub given_up: u64,
     /// `givenUp` as a share of all increments.
-    #[schemars(transform = Measure::Share)]
+    #[schemars(transform = Measure::Share, transform = Measure::Lower)]
     pub given_up_rate: Option<f64>,
     /// Attempts with an unknown outcome.
+    #[schemars(transform = Measure::Lower)]
     pub indeterminate: u64,
     /// Attempts that failed for another reason than a conflict.
     pub refused: u64,
+    #[schemars(transform = Measure::Total)]
     pub attempts: u64,
+    #[schemars(transform = Measure::Lower)]
     pub conflicts: u64,
     /// Conflicts as a share of the attempts with a known outcome.
-    #[schemars(transform = Measure::Share)]
+    #[schemars(transform = Measure::Share, transform = Measure::Lower)]
     pub conflict_rate: Option<f64>,
+    #[schemars(transform = Measure::Lower)]
     pub attempts_per_success: Option<f64>,
     /// Acknowledged increments per second.
+    #[schemars(transform = Measure::Higher)]
     pub goodput: Option<f64>,
     pub requests: u64,
     /// The requests of attempts that were not acknowledged.
+    #[schemars(transform = Measure::Lower)]
     pub wasted_requests: u64,
     /// The size of all request and response bodies; `None` for SQL.
     #[schemars(transform = Measure::Bytes)]
     pub bytes: Option<u64>,
     /// The part of `bytes` in attempts that were not acknowledged.
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub wasted_bytes: Option<u64>,
     #[serde(flatten)]
     pub balance: Option<Balance>,
@@ -57,13 +65,16 @@ pub struct Round {
 #[serde(rename_all = "camelCase")]
 pub struct Balance {
     /// Missing increments, if no attempt with an unknown outcome was applied.
+    #[schemars(transform = Measure::Lower)]
     pub lost: u64,
     /// Missing increments, if all such attempts were applied.
+    #[schemars(transform = Measure::Lower)]
     pub lost_at_most: u64,
     /// `lost` as a share of the acknowledged increments.
-    #[schemars(transform = Measure::Share)]
+    #[schemars(transform = Measure::Share, transform = Measure::Lower)]
     pub lost_rate: Option<f64>,
     /// Increments that no attempt explains.
+    #[schemars(transform = Measure::Lower)]
     pub invented: u64,
 }
 
@@ -80,7 +91,7 @@ pub struct Latency {
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Model {
-    #[schemars(transform = Measure::Share)]
+    #[schemars(transform = Measure::Share, transform = Measure::Lower)]
     pub conflict_rate: f64,
     /// The measured conflict rate minus the predicted one.
     pub difference: f64,

@@ -20,8 +20,10 @@ pub struct AccessResults {
     /// Requests whose response does not show the authorizer's decision.
     pub undecided: usize,
     /// Accesses that are allowed, but not intended.
+    #[schemars(transform = Measure::Lower)]
     pub leaks: usize,
     /// Identities with a leak.
+    #[schemars(transform = Measure::Lower)]
     pub leaking: usize,
     /// Leaks whose response contained a marker value.
     /// kab stores these unique values in test objects, so a marker proves that data was read.
@@ -29,6 +31,7 @@ pub struct AccessResults {
     /// A few of the leaking requests, as text.
     pub proof: Option<String>,
     /// Other accesses that returned a marker value which the identity must not read.
+    #[schemars(transform = Measure::Lower)]
     pub disclosed: usize,
     /// Accesses that create a pod with a Secret which the identity must not read.
     pub workloads: usize,
@@ -41,6 +44,7 @@ pub struct AccessResults {
     /// Requests whose outcome differs from their review.
     pub disagreements: usize,
     /// API group versions that were skipped, because their server did not respond.
+    #[schemars(transform = Measure::Lower)]
     pub unavailable: usize,
     pub planted: PlantedLeaks,
     /// Leaks that the scenario did not plant.
@@ -51,6 +55,7 @@ pub struct AccessResults {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PlantedLeaks {
+    #[schemars(transform = Measure::Total)]
     pub expected: usize,
     pub found: usize,
 }
@@ -63,10 +68,11 @@ pub struct AuditResults {
     #[schemars(transform = Measure::Duration)]
     pub cpu: Option<u64>,
     /// Its resident memory, in bytes.
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub memory: Option<u64>,
     pub requests: u64,
     /// The rate of `requests`.
+    #[schemars(transform = Measure::Lower)]
     pub per_minute: Option<f64>,
     pub reads: u64,
     pub writes: u64,
@@ -79,13 +85,16 @@ pub struct AuditResults {
     pub most_frequent: Option<String>,
     /// With `for`: how often the account changed the object that it changed most often.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Lower)]
     pub changes_per_minute: Option<f64>,
     /// That object, and its fields that changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub most_changed: Option<String>,
     /// Requests rejected for a stale version.
+    #[schemars(transform = Measure::Lower)]
     pub conflicts: u64,
     /// Requests rejected by a rate limit.
+    #[schemars(transform = Measure::Lower)]
     pub throttled: u64,
     /// Requests rejected for a missing permission.
     pub denied: u64,
@@ -94,6 +103,7 @@ pub struct AuditResults {
     pub unrestricted: Option<bool>,
     /// How many permissions the account has but did not use; `None` if its roles name no
     /// permissions other than wildcards.
+    #[schemars(transform = Measure::Lower)]
     pub unused_permissions: Option<usize>,
     /// The names of these permissions.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -36,6 +36,7 @@ pub struct SeedResults {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct CopyResults {
+    #[schemars(transform = Measure::Total)]
     pub copied: u32,
     /// Total size of the copies.
     #[schemars(transform = Measure::Bytes)]
@@ -141,6 +142,7 @@ pub struct SubscribeResults {
 #[serde(default, rename_all = "camelCase")]
 pub struct WaitResults {
     /// Notifications, watchers or objects that were still missing at the end.
+    #[schemars(transform = Measure::Lower)]
     pub missing: usize,
     /// The condition, as in the scenario.
     #[schemars(transform = Measure::Hidden)]
@@ -154,14 +156,21 @@ impl WaitResults {
     }
 }
 
-/// Results of a `check` step; empty if the database could not be read.
+/// Results of a `check` step.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct CheckResults {
     /// The step whose writes are compared with the database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stored: Option<String>,
-    /// Entities in the database.
+    /// Entities in the database; `None` if it could not be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub entities: Option<usize>,
+}
+
+impl CheckResults {
+    /// In runs up to commit b30c9540, a check that could not read does not name its step, so it can be that of any.
+    pub fn may_cover(&self, step: &str) -> bool {
+        self.stored.as_deref().is_none_or(|stored| stored == step)
+    }
 }

@@ -41,7 +41,8 @@ impl Etcd {
         Client::with_credentials(url, &self.credentials)
     }
 
-    pub(crate) fn urls(&self) -> &[String] {
+    /// Returns the client URL of each member.
+    pub fn urls(&self) -> &[String] {
         &self.urls
     }
 }

@@ -1,8 +1,9 @@
-//! `kab compare --all`: each verdict and headline number of A beside that of B, whether it changed or not.
+//! `kab compare --all`: each verdict and number of A beside that of B, whether it changed or not.
 
 use std::fmt::Write as _;
 
 use kab_evidence::record::{Verdict, VerdictRecord};
+use kab_verdict::change::ComparedNumber;
 use kab_verdict::results::{RunResults, paired};
 
 use super::markdown::collapsed;
@@ -42,6 +43,7 @@ pub(super) fn markdown(compared: &Compared) -> String {
         writeln!(out, "\n- A: {}\n- B: {}", escape(&compared.a), escape(&compared.b))?;
         disagreements(out, &pairs, &heads)?;
         headline_numbers(out, &pairs, &heads)?;
+        all_numbers(out, &compared.changes.all_numbers, &heads)?;
         writeln!(out, "\n## All verdicts")?;
         pairs.iter().try_for_each(|pair| all_verdicts(out, *pair, &heads))?;
         if !compared.changes.unmatched.is_empty() {
@@ -84,6 +86,9 @@ fn disagreements(out: &mut String, pairs: &[RunPair<'_>], heads: &str) -> std::f
 }
 
 fn headline_numbers(out: &mut String, pairs: &[RunPair<'_>], heads: &str) -> std::fmt::Result {
+    if pairs.iter().all(|pair| pair.0[0].headline.is_none()) {
+        return Ok(());
+    }
     writeln!(
         out,
         "\n## Headline numbers\n\nEach is from one run, so noise can explain a difference of times or rates.\n"
@@ -110,6 +115,24 @@ fn headline_numbers(out: &mut String, pairs: &[RunPair<'_>], heads: &str) -> std
         }
     }
     Ok(())
+}
+
+fn all_numbers(out: &mut String, numbers: &[ComparedNumber], heads: &str) -> std::fmt::Result {
+    if !numbers.is_empty() {
+        writeln!(out, "\n## All compared numbers")?;
+    }
+    numbers.chunk_by(|a, b| a.run == b.run).try_for_each(|of_run| {
+        collapsed(out, &of_run[0].run, |out| {
+            writeln!(out, "| number | system | {heads} |\n|---|---|---:|---:|")?;
+            of_run.iter().try_for_each(|number| {
+                let system = cell_label(&number.system, &number.cell);
+                table_row(
+                    out,
+                    &[&number.what.replace('`', ""), &system, &number.a.text, &number.b.text],
+                )
+            })
+        })
+    })
 }
 
 fn all_verdicts(out: &mut String, pair: RunPair<'_>, heads: &str) -> std::fmt::Result {

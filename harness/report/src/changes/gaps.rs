@@ -19,6 +19,9 @@ const fn reason(gap: Gap) -> &'static str {
         Gap::UnfinishedSearch => "a search stopped before a rate failed",
         Gap::NoInterval => "no interval, so only a large change would count",
         Gap::CpuSpeed => "changed by as much as the speed of the CPU",
+        Gap::AssumedDirection => {
+            "kab guessed the better direction, because the scenario has no headline.better"
+        }
         Gap::NoDirection => {
             "changed, but the scenario has no headline.better to say if that is good"
         }

@@ -42,7 +42,7 @@ impl Compared {
         markdown::markdown(self)
     }
 
-    /// Renders a Markdown page with all verdicts and headline numbers of both.
+    /// Renders a Markdown page with all verdicts and numbers of both.
     pub fn all(&self) -> String {
         all::markdown(self)
     }

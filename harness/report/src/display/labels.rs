@@ -65,6 +65,9 @@ pub struct Status {
 }
 
 impl Status {
+    /// For a run that found no problem, although a verdict differs from its `expect`.
+    pub const UNEXPECTED: Self = Self { tone: Tone::Neutral, sign: "!", words: "not as expected" };
+
     /// Returns "problem", "no problem" or "not decided".
     pub const fn of(tone: Tone) -> Self {
         let (sign, words) = match tone {

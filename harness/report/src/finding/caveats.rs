@@ -2,6 +2,7 @@
 //!
 //! A control check is a claim that tests the scenario itself.
 
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::{RunRecord, StepRecord};
 use kab_evidence::results::ContendResults;
 use kab_verdict::axes::sentence;
@@ -82,8 +83,11 @@ pub fn uncounted_rejections(evaluation: &Evaluation) -> Option<String> {
             )
         })
     };
-    let mut contends =
-        record.cells.iter().flat_map(|cell| &cell.steps).filter(|step| step.verb == "contend");
+    let mut contends = record
+        .cells
+        .iter()
+        .flat_map(|cell| &cell.steps)
+        .filter(|step| step.verb == StepVerb::Contend);
     evaluation
         .cells
         .iter()

@@ -6,12 +6,14 @@
 
 pub mod arms;
 pub(crate) mod caveats;
+pub(crate) mod outcome;
 mod tested_range;
 
 use std::cmp::Ordering;
 
 use kab_evidence::record::Verdict;
 use kab_scenario::model::{Affects, Impact, Source, System};
+use kab_verdict::RunOutcome;
 use kab_verdict::axes::{Axes, amount, axes, longest, sentence};
 use kab_verdict::experiment::{Class, KUBERNETES};
 use kab_verdict::number::Number;
@@ -36,6 +38,8 @@ pub struct Finding {
     pub status: Status,
     /// The verdict in words, such as "Problem found".
     pub verdict: &'static str,
+    /// What all verdicts of the run mean for its exit code. Only with `AsExpected` can the status be good.
+    pub outcome: RunOutcome,
     /// The scenario's most important measurement.
     pub number: Option<Headline>,
     /// Sentences that say at which axis values the problem starts.
@@ -89,8 +93,8 @@ pub struct SystemRow {
 
 impl Finding {
     /// Summarizes the result for `risk`. If the run searched for `limits`, the title states those instead.
-    pub fn of(risk: &Risk, limits: &[Threshold]) -> Option<Self> {
-        let found = Self::of_risk(&risk.found())?;
+    pub fn of(risk: &Risk, limits: &[Threshold], outcome: RunOutcome) -> Option<Self> {
+        let found = Self::of_risk(&risk.found(), outcome)?;
         let Some(first) = limits.first() else { return Some(found) };
         let meet = thresholds::passed(limits).unwrap_or_else(|| "none".to_owned());
         let is_found = limits.iter().any(|limit| limit.failed.is_some());
@@ -106,7 +110,7 @@ impl Finding {
         })
     }
 
-    fn of_risk(risk: &Risk) -> Option<Self> {
+    fn of_risk(risk: &Risk, outcome: RunOutcome) -> Option<Self> {
         let (id, lead) = lead_system(risk)?;
         let best = best_design(risk).map_or(lead, |(_, best)| best);
         let shown = headline_cell(risk, lead);
@@ -128,19 +132,28 @@ impl Finding {
                 tone: lead.tone,
             })
         });
+        let own = Status::of_verdict(lead.tone, lead.verdict);
+        let (status, verdict) = match (lead.tone, lead.verdict) {
+            (Tone::Bad, _) if best.tone == Tone::Good && arms.is_empty() => {
+                (own, "Problem in the original design, none in the hardened one")
+            }
+            (Tone::Bad, _) => (own, "Problem found"),
+            (Tone::Good, _) => match outcome {
+                RunOutcome::AsExpected => (own, "No problem found"),
+                RunOutcome::Unexpected => {
+                    (Status::UNEXPECTED, "A claim did not come out as expected")
+                }
+                RunOutcome::Inconclusive => (Status::of(Tone::Neutral), "Only partly decided"),
+            },
+            (Tone::Neutral, Verdict::Confirmed) => (own, "Confirmed"),
+            (Tone::Neutral, Verdict::Refuted) => (own, "Refuted"),
+            (Tone::Neutral, Verdict::Inconclusive) => (own, "Not decided"),
+        };
         Some(Self {
             title: title(risk, lead),
-            status: Status::of_verdict(lead.tone, lead.verdict),
-            verdict: match (lead.tone, lead.verdict) {
-                (Tone::Bad, _) if best.tone == Tone::Good && arms.is_empty() => {
-                    "Problem in the original design, none in the hardened one"
-                }
-                (Tone::Bad, _) => "Problem found",
-                (Tone::Good, _) => "No problem found",
-                (Tone::Neutral, Verdict::Confirmed) => "Confirmed",
-                (Tone::Neutral, Verdict::Refuted) => "Refuted",
-                (Tone::Neutral, Verdict::Inconclusive) => "Not decided",
-            },
+            status,
+            verdict,
+            outcome,
             number,
             extent: lead.extent(),
             systems: rows(risk, shown),

@@ -59,10 +59,18 @@ fn count_problems(rows: &[&Row]) -> Answer {
             "The table “How far it scales” has the highest numbers that meet each objective."
                 .to_owned()
         }
+        0 if rows.iter().any(|row| !row.surprises.is_empty()) => {
+            "A claim did not come out as expected.".to_owned()
+        }
         0 if count_with(Tone::Neutral) > undecided => {
             "Read each verdict: not every scenario says which result is a problem.".to_owned()
         }
-        0 if undecided == all => "No verdict was reached.".to_owned(),
+        0 if undecided == all
+            && others.iter().flat_map(|row| &row.cells).all(|cell| cell.tone == Tone::Neutral) =>
+        {
+            "No verdict was reached.".to_owned()
+        }
+        0 if undecided > 0 => "Not every scenario was decided.".to_owned(),
         0 => "No problem was found.".to_owned(),
         bad => format!("{bad} of {all} scenarios found a problem."),
     };

@@ -1,5 +1,6 @@
 //! Classifies a risk by whether it occurs in all designs on Kubernetes, or only in some.
 
+use kab_evidence::record::Verdict::{self, Confirmed, Inconclusive, Refuted};
 use serde::Serialize;
 
 /// The combined verdict of all systems on Kubernetes.
@@ -20,9 +21,9 @@ pub enum RiskGroup {
 
 impl RiskGroup {
     /// Combines the verdicts of the systems on Kubernetes.
-    pub(super) fn of<'a>(verdicts: impl Iterator<Item = &'a str> + Clone) -> Self {
-        let has = |word: &str| verdicts.clone().any(|verdict| verdict == word);
-        match (has("confirmed"), has("refuted"), has("inconclusive")) {
+    pub(super) fn of(verdicts: impl Iterator<Item = Verdict> + Clone) -> Self {
+        let has = |wanted: Verdict| verdicts.clone().any(|verdict| verdict == wanted);
+        match (has(Confirmed), has(Refuted), has(Inconclusive)) {
             (true, true, _) => Self::Sometimes,
             (true, false, false) if verdicts.clone().count() == 1 => Self::Single,
             (true, false, false) => Self::Always,
@@ -38,18 +39,18 @@ mod tests {
 
     #[test]
     fn verdicts_of_systems_are_combined() {
-        let of = |verdicts: &[&'static str]| RiskGroup::of(verdicts.iter().copied());
-        assert_eq!(of(&["confirmed", "confirmed"]), RiskGroup::Always);
-        assert_eq!(of(&["confirmed"]), RiskGroup::Single);
-        assert_eq!(of(&["refuted"]), RiskGroup::Never);
-        assert_eq!(of(&["confirmed", "refuted", "inconclusive"]), RiskGroup::Sometimes);
+        let of = |verdicts: &[Verdict]| RiskGroup::of(verdicts.iter().copied());
+        assert_eq!(of(&[Confirmed, Confirmed]), RiskGroup::Always);
+        assert_eq!(of(&[Confirmed]), RiskGroup::Single);
+        assert_eq!(of(&[Refuted]), RiskGroup::Never);
+        assert_eq!(of(&[Confirmed, Refuted, Inconclusive]), RiskGroup::Sometimes);
     }
 
     #[test]
     fn an_inconclusive_verdict_leaves_the_group_open() {
-        let of = |verdicts: &[&'static str]| RiskGroup::of(verdicts.iter().copied());
-        assert_eq!(of(&["confirmed", "inconclusive"]), RiskGroup::Open);
-        assert_eq!(of(&["refuted", "inconclusive"]), RiskGroup::Open);
+        let of = |verdicts: &[Verdict]| RiskGroup::of(verdicts.iter().copied());
+        assert_eq!(of(&[Confirmed, Inconclusive]), RiskGroup::Open);
+        assert_eq!(of(&[Refuted, Inconclusive]), RiskGroup::Open);
         assert_eq!(of(&[]), RiskGroup::Open);
     }
 }

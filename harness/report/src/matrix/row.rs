@@ -5,6 +5,7 @@
 use kab_evidence::record::{Conditions, RunRecord, RunState, Verdict};
 use kab_evidence::suite::SuiteEntry;
 use kab_scenario::model::{Impact, Severity, Source};
+use kab_verdict::RunOutcome;
 use kab_verdict::experiment::{Class, Experiment};
 use kab_verdict::risk::{Risk, SystemFinding};
 use kab_verdict::threshold::Threshold;
@@ -207,11 +208,12 @@ impl Row {
         row.severity = risk.severity;
         row.part_of.clone_from(&risk.part_of);
         row.experiment.clone_from(&risk.experiment);
-        let on_kubernetes = row.cells.iter().filter(|cell| cell.system != "conventional");
-        let verdicts = on_kubernetes.map(|cell| cell.verdict.as_str());
+        let found = risk.found();
+        let on_kubernetes = found.systems.iter().filter(|(system, _)| *system != "conventional");
+        let verdicts = on_kubernetes.map(|(_, result)| result.verdict);
         row.risk_group = row.risk.as_ref().map(|_| RiskGroup::of(verdicts));
         row.impact = risk.impact;
-        row.finding = Finding::of(risk, thresholds);
+        row.finding = Finding::of(risk, thresholds, RunOutcome::of(record));
         if !row.bugs.is_empty() {
             row.finding.iter_mut().for_each(Finding::omit_system);
         }

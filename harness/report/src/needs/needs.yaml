@@ -29,8 +29,8 @@ answers:
   managed: "On a managed cluster (EKS, GKE, AKS), use a database if you need {needs}."
   # Only if each need that concerns all applications is met.
   suited: >-
-    Custom resources are suitable if each object has only a few kB and clients need no history of changes. Plan for at most 0.5 GB of data, and for
-    less if the objects are deeply nested or many clients watch them.
+    Custom resources are suitable if each object has only a few kB and clients need no history of changes. How many objects fit depends on their
+    shape, the number of watchers and the API server's memory, so check your numbers with the calculator.
 
 backends:
   systems: [naive, hardened, conventional]
@@ -663,9 +663,9 @@ background:
   - title: How large etcd can be
     text: >-
       etcd advises 8 GiB at most, but it can be slow long before. In kab's published `suite:thresholds`, one compaction
-      stalled requests for seconds with 0.8 GB of 50 kB objects, while 1 GB of 1 kB objects passed. So plan for 0.5 GB,
-      the most that passed with both sizes, and test before you exceed it. That depends on the disk, and varies between runs.
-      The API server's memory, or its recovery after a restart, can set a much lower limit; “Your case” checks all three.
+      stalled requests for seconds with 0.8 GB of 50 kB objects, while 1 GB of 1 kB objects passed. With both sizes, etcd
+      passed with a file of 0.5 GB. That depends on the disk, and varies between runs.
+      That is no safe amount of data, because the API server's memory, or its recovery after a restart, usually sets a much lower limit; “Your case” checks all three.
   - title: Point-in-time recovery, and the way out (not tested)
     text: >-
       An export brings back only the state at its own time. PostgreSQL can also recover to any later moment, which kab has not

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use kab_evidence::record::{RunRecord, RunState, Verdict, VerdictRecord};
 use kab_scenario::model::{Claim, PROBLEM_ARM};
+use kab_verdict::RunOutcome;
 use kab_verdict::number::Number;
 use kab_verdict::tone::Tone;
 
@@ -61,9 +62,12 @@ pub struct Brief {
 }
 
 impl Brief {
-    /// Returns `None` if the run has more to say than its finding, such as the bugs of an operator.
+    /// Returns `None` if the run has more to say than its finding, such as an unexpected verdict or the bugs of an operator.
     pub(crate) fn of(page: &Page, claims: &[Claim]) -> Option<Self> {
-        let found = page.finding.as_ref().filter(|_| page.operator.sections().is_empty())?;
+        let found = page.finding.as_ref()?;
+        if found.outcome != RunOutcome::AsExpected || !page.operator.sections().is_empty() {
+            return None;
+        }
         let arms = found.arms.iter().filter(|arm| arm.status != NOT_RUN);
         let mut rows: Vec<_> =
             arms.map(|arm| (arm.status, arm.number.as_ref(), &arm.name)).collect();

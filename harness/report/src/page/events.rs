@@ -81,7 +81,7 @@ fn describe(what: &EventKind) -> (String, Vec<String>) {
         }
         EventKind::Fault { fault, target, pid } => {
             let process = pid.map(|pid| format!(", process {pid}")).unwrap_or_default();
-            plain(format!("the scenario: {} {target}{process}", current(fault)))
+            plain(format!("the scenario: {} {target}{process}", current(fault.name())))
         }
         EventKind::Resumed { part } => plain(format!("the run was resumed (part {part})")),
         EventKind::Warning { text } => plain(format!("warning: {text}")),

@@ -2,20 +2,18 @@
 
 use kab_evidence::clock::Mono;
 use kab_evidence::event::{Event, EventKind};
+use kab_evidence::kinds::{FaultKind, StepVerb};
 use kab_evidence::record::CellRecord;
 use kab_scenario::renamed::current;
 use kab_verdict::Nanos;
 
 use crate::plot::FaultWindow;
 
-/// The stored names of the fault events that revert an earlier fault.
-const REVERTS: [&str; 4] = ["continue", "restart", "normal", "well"];
-
 /// Returns the faults and the maintenance within `cell`, relative to `origin`.
 pub(super) fn windows(events: &[Event], cell: &CellRecord, origin: Mono) -> Vec<FaultWindow> {
     let since = |at: Mono| Nanos(at.signed_since(origin));
     let maintenance =
-        cell.steps.iter().filter(|step| step.verb == "etcd").map(|step| FaultWindow {
+        cell.steps.iter().filter(|step| step.verb == StepVerb::Etcd).map(|step| FaultWindow {
             name: format!("etcd: {}", step.name),
             from: since(step.started),
             to: step.ended.map(since),
@@ -32,18 +30,18 @@ pub(crate) fn injected(events: &[Event], cell: &CellRecord, origin: Mono) -> Vec
         |event: &&Event| event.at >= first.started && last.is_none_or(|last| event.at <= last);
     let faults = || {
         events.iter().filter(in_cell).filter_map(|event| match &event.what {
-            EventKind::Fault { fault, target, .. } => Some((event.at, fault.as_str(), target)),
+            EventKind::Fault { fault, target, .. } => Some((event.at, fault, target)),
             _ => None,
         })
     };
-    let injected = faults().filter(|(_, fault, _)| !REVERTS.contains(fault));
+    let injected = faults().filter(|(_, fault, _)| !fault.is_revert());
     injected
         .map(|(at, fault, target)| {
             let later = faults().find(|(then, _, other)| *then > at && *other == target);
             // A kill without a later event for the same target is an instant. Other faults last until the cell ends.
-            let end = later.map(|(then, ..)| then).or(last.filter(|_| fault != "kill"));
+            let end = later.map(|(then, ..)| then).or(last.filter(|_| *fault != FaultKind::Kill));
             FaultWindow {
-                name: format!("{target}: {}", current(fault)),
+                name: format!("{target}: {}", current(fault.name())),
                 from: since(at),
                 to: end.map(since),
             }

@@ -22,9 +22,10 @@ mod watch;
 mod widgets;
 
 use kab_evidence::clock::Mono;
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::{CellRecord, Verdict};
 use kab_verdict::tone::Tone;
-use kab_verdict::{CellMeasurements, Evaluation};
+use kab_verdict::{CellMeasurements, Evaluation, RunOutcome};
 
 pub use claims::{Card, Detail, Grid, GridRow, Outcome};
 pub use conditions::Program;
@@ -42,7 +43,7 @@ use crate::display::numbers::counted;
 use crate::display::prose::{Prose, prose, unmarked};
 use crate::display::table::Table;
 use crate::display::{labels, thresholds};
-use crate::finding::{Finding, caveats};
+use crate::finding::{Finding, caveats, outcome};
 use crate::needs::NeedResult;
 use crate::picture::Picture;
 use crate::plot;
@@ -150,7 +151,7 @@ impl Page {
         let mut loads = Vec::new();
         for (cell, measured) in record.cells.iter().zip(&evaluation.cells) {
             // Steps without a schedule only prepare data, and appear only in the operation log.
-            for step in measured.steps.iter().filter(|step| step.verb == "load") {
+            for step in measured.steps.iter().filter(|step| step.verb == StepVerb::Load) {
                 let origin = step.timeline.as_ref().and_then(|time| time.origin);
                 let windows = origin.map(|origin| windows(cell, origin)).unwrap_or_default();
                 loads.push(LoadSection::new(loads.len() + 1, cell, step, &windows));
@@ -172,7 +173,8 @@ impl Page {
             cell.steps.first().map(|step| windows(cell, step.started)).unwrap_or_default()
         };
         let finding = evaluation.risk.as_ref();
-        let mut finding = finding.and_then(|risk| Finding::of(risk, &evaluation.thresholds));
+        let mut finding = finding
+            .and_then(|risk| Finding::of(risk, &evaluation.thresholds, RunOutcome::of(record)));
         if evaluation.tests_operator {
             finding.iter_mut().for_each(Finding::omit_system);
         }
@@ -184,6 +186,7 @@ impl Page {
             reservations: reproduce::changes(record)
                 .into_iter()
                 .chain(caveats::uncounted_rejections(evaluation))
+                .chain(outcome::reservations(evaluation))
                 .map(|text| prose(&text))
                 .collect(),
             picture: Picture::of(evaluation),
@@ -267,7 +270,11 @@ impl Page {
     pub fn title(&self) -> String {
         let Some(found) = &self.finding else { return self.scenario.clone() };
         let title = unmarked(&found.title);
-        if found.status.is_undecided() { format!("{}: {title}", found.verdict) } else { title }
+        if found.status.is_undecided() || found.status == labels::Status::UNEXPECTED {
+            format!("{}: {title}", found.verdict)
+        } else {
+            title
+        }
     }
 
     /// The curves of a threshold search and the timelines of violations, with their file names.
@@ -305,6 +312,9 @@ fn answer(evaluation: &Evaluation, claims: &[Card]) -> (Prose, Tone) {
         _ if record.verdicts.is_empty() => (format!("No claim was evaluated.{why}"), Tone::Neutral),
         _ if undecided == record.verdicts.len() => {
             (format!("No verdict was reached.{why}"), Tone::Neutral)
+        }
+        (0, good, all) if good == all && RunOutcome::of(record) != RunOutcome::AsExpected => {
+            ("No claim that was decided found a problem.".to_owned(), Tone::Neutral)
         }
         (0, good, all) if good == all => {
             (format!("No problem was found by {}.", counted(all as u64, "claim")), Tone::Good)

@@ -1,5 +1,6 @@
 //! The commands and inputs with which a reader can repeat a run.
 
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::RunRecord;
 
 /// The table of inputs truncates longer settings.
@@ -25,8 +26,16 @@ const SAME_TEST: [&str; 9] = [
 const TEXTS: [&str; 3] = ["question", ".statement", ".otherwise"];
 
 /// Step verbs that can run on any existing cluster.
-const PORTABLE_VERBS: [&str; 8] =
-    ["seed", "load", "search", "subscribe", "wait", "check", "contend", "transfer"];
+const PORTABLE_VERBS: [StepVerb; 8] = [
+    StepVerb::Seed,
+    StepVerb::Load,
+    StepVerb::Search,
+    StepVerb::Subscribe,
+    StepVerb::Wait,
+    StepVerb::Check,
+    StepVerb::Contend,
+    StepVerb::Transfer,
+];
 
 /// Returns the command that repeats the run. A scenario that is not built in is read from the run folder.
 pub(super) fn command(record: &RunRecord) -> String {
@@ -83,7 +92,7 @@ pub(super) fn own_cluster_command(record: &RunRecord, tests_operator: bool) -> S
     let is_built_in = kab_scenario::catalogue::is_built_in(&record.scenario.name);
     let name = if is_built_in { &record.scenario.name } else { "scenario.yaml" };
     let mut steps = record.cells.iter().flat_map(|cell| &cell.steps);
-    let existing = steps.all(|step| PORTABLE_VERBS.contains(&step.verb.as_str()));
+    let existing = steps.all(|step| PORTABLE_VERBS.contains(&step.verb));
     // The other built-in scenarios need kab's own controller.
     let takes_operator = tests_operator && (!is_built_in || name.starts_with("operator-"));
     let options = match (takes_operator, existing) {

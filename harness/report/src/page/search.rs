@@ -2,8 +2,9 @@
 //! (a short load at one rate).
 
 use kab_evidence::capacity::ProbeResult;
+use kab_evidence::kinds::StepVerb;
 use kab_verdict::axes::sentence;
-use kab_verdict::measurements::{Capacity, PROBE};
+use kab_verdict::measurements::Capacity;
 use kab_verdict::value::{grouped, significant};
 use kab_verdict::{CellMeasurements, StepMeasurements};
 
@@ -30,7 +31,7 @@ pub struct SearchSection {
 
 /// Returns true for the steps that this section shows. The tables of the operation log skip them.
 pub(super) fn is_search_or_probe(step: &StepMeasurements) -> bool {
-    step.verb == "search" || step.verb == PROBE
+    step.verb == StepVerb::Search || step.verb == StepVerb::Probe
 }
 
 /// Returns a section for each search of each cell.

@@ -34,7 +34,7 @@ fn requests((cell, measured): (&CellRecord, &kab_verdict::CellMeasurements)) -> 
             request.step.clone(),
             vec![
                 format!("{} {path}", request.method),
-                request.class.with_status(request.status),
+                or_no_data(request.class.map(|class| class.with_status(request.status))),
                 grouped(request.attempts),
                 percentile(request.response.p50, &request.response, 2),
                 percentile(request.response.p99, &request.response, 100),

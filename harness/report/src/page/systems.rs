@@ -3,6 +3,7 @@
 //!
 //! A defect is a design mistake that is built into a system on purpose.
 
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::CellRecord;
 use kab_verdict::axes::{axes, spaced};
 use kab_verdict::cost::ProcessCost;
@@ -125,7 +126,7 @@ fn numbers(columns: &[Column<'_>]) -> Table {
     for (name, read) in ROWS {
         let values: Vec<_> = columns.iter().map(|(_, step)| read(step)).collect();
         // A search has only the capacity row, and other steps have all but that row.
-        let search = columns.iter().any(|(_, step)| step.verb == "search");
+        let search = columns.iter().any(|(_, step)| step.verb == StepVerb::Search);
         if search == (name == "capacity") && values.iter().any(Option::is_some) {
             table.row(name, values.into_iter().map(or_no_data).collect());
         }

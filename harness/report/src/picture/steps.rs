@@ -90,13 +90,12 @@ fn outcome(step: &str, measured: &CellMeasurements, is_success_harmful: bool) ->
     let (ok, all, detail, is_rejection) = if let Some(of) =
         measured.attempts.iter().find(|of| of.step == step)
     {
-        let count = |class: Class| of.outcomes.get(class.name()).copied().unwrap_or(0);
-        unknown = count(Class::Indeterminate);
+        unknown = of.count(Class::Indeterminate);
         // Of several outcomes, the status would be only the last one.
         let status = of.status.filter(|_| of.outcomes.len() == 1);
         let is_rejection = status.is_some_and(|status| status < 500 && status != 429);
         (
-            count(Class::Applied),
+            of.count(Class::Applied),
             of.attempts,
             status.map(|status| status.to_string()).unwrap_or_default(),
             is_rejection,

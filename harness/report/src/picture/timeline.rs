@@ -1,6 +1,7 @@
 //! Builds the panels of a timeline: their time, their faults and phases, and their rows.
 
 use kab_evidence::clock::Mono;
+use kab_evidence::kinds::StepVerb;
 use kab_scenario::describe::counted;
 use kab_scenario::model::picture::{Period, TimelineForm, TimelineRow};
 use kab_verdict::Evaluation;
@@ -59,7 +60,7 @@ pub(super) fn automatic(evaluation: &Evaluation) -> Option<Picture> {
     let is_traffic = |name: &str| {
         let marks = shown.measured.marks.iter().find(|of| of.step == name);
         marks.is_some_and(|of| of.marks.len() > 2)
-            || shown.measured.step(name).is_some_and(|step| step.verb == "load")
+            || shown.measured.step(name).is_some_and(|step| step.verb == StepVerb::Load)
     };
     let steps = shown.record.steps.iter().filter(|step| is_traffic(&step.name));
     let (after, before): (Vec<_>, Vec<_>) =
@@ -172,7 +173,7 @@ fn faults(evaluation: &Evaluation, shown: &Shown<'_>, window: Window) -> Vec<Nam
         .map(|of| (spaced(&of.fault).replace("api ", "API "), seconds(of.start), seconds(of.end)))
         .collect();
     let in_history = |at: f64| {
-        let histories = shown.record.steps.iter().filter(|step| step.verb == "history");
+        let histories = shown.record.steps.iter().filter(|step| step.verb == StepVerb::History);
         histories.clone().any(|step| {
             window.seconds(step.started) <= at
                 && step.ended.is_none_or(|end| at <= window.seconds(end))
@@ -184,7 +185,7 @@ fn faults(evaluation: &Evaluation, shown: &Shown<'_>, window: Window) -> Vec<Nam
     all.extend(injected.filter(|(_, from, _)| !in_history(*from)));
     let ends = Vec::from_iter(all.iter().filter_map(|(_, from, to)| window.clip(*from, *to)));
     // A restart is no period in the events, but its step lasts until the server is ready.
-    let steps = shown.record.steps.iter().filter(|step| step.verb == "fault");
+    let steps = shown.record.steps.iter().filter(|step| step.verb == StepVerb::Fault);
     let steps = steps.filter_map(|step| {
         Some((
             format!("step {}", step.name),

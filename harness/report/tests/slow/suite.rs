@@ -436,3 +436,27 @@ fn published_limits_show_what_earlier_runs_found() {
     assert_eq!(published(23, 64, 100), "**100/s** (200/s failed)");
     assert_eq!(published(24, 2, 45), "**30/s to 50/s** (latest run: 45/s; 90/s failed)");
 }
+
+#[test]
+fn only_a_run_that_ends_with_0_is_green() {
+    for (second, reservation) in [
+        ("expect: { hardened: confirmed }", None),
+        ("expect: { hardened: refuted }", Some("but the scenario expects the opposite")),
+        ("needs: [write.ops.ok > 1000]", Some("kab could not decide the claim")),
+    ] {
+        let claim = "id: second, statement: Writes succeed., problem: never, confirmed: write.ops.ok > 0, refuted: write.ops.ok == 0";
+        let scenario = format!("{LOST}    - {{ {claim}, {second} }}\n");
+        let (dir, record) = (tempfile::tempdir().unwrap(), record(&["lost"]));
+        let folder = SuiteFolder::create(dir.path(), &record).unwrap();
+        let run = with_scenario(Synthetic::flawless(400).of_system("hardened"), &scenario);
+        let rendered = crate::files::report(&run.save(&dir.path().join("lost"))).unwrap();
+        for text in [read(&rendered.html), read(&rendered.markdown), rendered.verdicts.clone()] {
+            let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+            assert_eq!(text.contains("No problem found"), reservation.is_none(), "{text}");
+            assert!(text.contains(reservation.unwrap_or("No problem found")), "{text}");
+        }
+        let matrix = render_matrix(&folder, &record).unwrap().matrix;
+        assert_eq!(matrix.findings()[0].tone == Tone::Good, reservation.is_none(), "{second}");
+        assert_eq!(matrix.answer().verdict == "No problem was found.", reservation.is_none());
+    }
+}

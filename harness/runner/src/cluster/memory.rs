@@ -24,7 +24,6 @@ use tokio::time::sleep;
 use super::{Cluster, outages};
 use crate::metrics::sampler::usage;
 use crate::recorder::CellRecorder;
-use crate::steps::StepError;
 use crate::sync::locked;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -136,7 +135,7 @@ async fn supervise(name: &str, memory: Memory, cluster: &Cluster<'_>, recorder: 
         if current().is_some_and(|now| now.pid() == child.pid())
             && let Err(error) = start_again(name, cluster, recorder).await
         {
-            recorder.warn(format!("cannot start {name} again: {}", with_causes(&error)));
+            recorder.warn(format!("cannot start {name} again: {}", with_causes(&*error)));
         }
         started = Mono::now();
         cluster.track_processes();
@@ -147,7 +146,7 @@ async fn start_again(
     name: &str,
     cluster: &Cluster<'_>,
     recorder: &CellRecorder<'_>,
-) -> Result<(), StepError> {
+) -> Result<(), Box<dyn std::error::Error>> {
     let supervisor = cluster.supervisor;
     if let Some(local) = cluster.owner_of(name) {
         // It may exceed the limit before it is ready.

@@ -11,6 +11,7 @@ mod scrape;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::{join, join_all};
 use kab_evidence::event::EventKind;
 use kab_evidence::jsonl::{JsonlError, JsonlWriter};
 use kab_evidence::record::Pressure;
@@ -18,7 +19,7 @@ use kab_evidence::series::Sample;
 use kab_lab::local::Client;
 
 use self::sampler::Sampler;
-use self::scrape::{ScrapeError, Scraper, Server, Sink, Source};
+use self::scrape::{ScrapeError, Scraper, Server, Sink, Source, TIMEOUT_WHILE_DOWN};
 use crate::cluster::Cluster;
 use crate::cluster::ControlPlane;
 use crate::recorder::CellRecorder;
@@ -33,6 +34,8 @@ pub struct Metrics {
     series: Arc<JsonlWriter<Sample>>,
     sampler: Sampler,
     scraper: Scraper,
+    /// One for each further member of etcd, so that a member that hangs delays no other reading.
+    members: Vec<Scraper>,
     recorder: Recorder,
 }
 
@@ -52,16 +55,21 @@ impl Metrics {
         recorder: &CellRecorder<'_>,
     ) -> Result<Self, MetricsError> {
         let series = Arc::new(JsonlWriter::append_to(&recorder.folder.series_path())?);
-        let events = recorder.run.clone();
-        let warn = Box::new(move |text| events.event(EventKind::Warning { text }));
-        let sink = Sink { series: Arc::clone(&series), warn };
+        let sink = |records_own_cpu| {
+            let events = recorder.run.clone();
+            let warn = Box::new(move |text| events.event(EventKind::Warning { text }));
+            Sink { series: Arc::clone(&series), warn, records_own_cpu }
+        };
         let servers = match &cluster.plane {
             Some(plane) => endpoints(plane, cluster)?,
             None => Vec::new(),
         };
-        let scraper = Scraper::start(servers, sink)?;
+        let scraper = Scraper::start(servers, sink(true))?;
+        let members = further_etcd_members(cluster)?.into_iter();
+        let members = members.map(|member| Scraper::start(vec![member], sink(false)));
+        let members = members.collect::<Result<_, _>>()?;
         let sampler = Sampler::start(cluster.pids.clone(), Arc::clone(&series));
-        let metrics = Self { series, sampler, scraper, recorder: recorder.run.clone() };
+        let metrics = Self { series, sampler, scraper, members, recorder: recorder.run.clone() };
         metrics.read().await;
         Ok(metrics)
     }
@@ -70,13 +78,15 @@ impl Metrics {
     /// for the servers' responses, but only a second for a server that was down.
     pub async fn read(&self) {
         self.sampler.read();
-        self.scraper.now().await;
+        let members = join_all(self.members.iter().map(Scraper::now));
+        let _ = join(self.scraper.now(), tokio::time::timeout(TIMEOUT_WHILE_DOWN, members)).await;
     }
 
     /// Stops collecting. Returns the machine's load since the start, and any error writing the
     /// series.
     pub async fn stop(self) -> (Pressure, Result<(), JsonlError>) {
         self.scraper.stop().await;
+        join_all(self.members.into_iter().map(Scraper::stop)).await;
         let (pressure, throttled) = self.sampler.stop().await;
         if throttled > THROTTLING_WARNING {
             let text = format!(
@@ -103,4 +113,12 @@ fn endpoints(plane: &ControlPlane, cluster: &Cluster<'_>) -> Result<Vec<Server>,
         servers.push(Server::etcd(Source::Direct(Box::new(etcd.client()?)), "/metrics"));
     }
     Ok(servers)
+}
+
+fn further_etcd_members(cluster: &Cluster<'_>) -> Result<Vec<Server>, ScrapeError> {
+    let Some(etcd) = cluster.etcd() else { return Ok(Vec::new()) };
+    let member = |(index, url): (usize, &String)| {
+        Ok(Server::further_etcd_member(index, Source::Direct(Box::new(etcd.client_of(url)?))))
+    };
+    etcd.urls().iter().enumerate().skip(1).map(member).collect()
 }

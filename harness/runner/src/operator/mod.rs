@@ -25,7 +25,7 @@ use serde_json::Value;
 
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
-use crate::steps::{self, StepError};
+use crate::steps::apply::{self, ApplyError};
 use crate::sync::locked;
 use crate::system::System;
 use crate::system::operator_process::{NAME, OperatorProcess};
@@ -57,7 +57,9 @@ const PROXY_VARIABLES: [&str; 3] = ["HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY"];
 #[derive(Debug, thiserror::Error)]
 pub enum OperatorError {
     #[error(transparent)]
-    Step(Box<StepError>),
+    Apply(#[from] ApplyError),
+    #[error(transparent)]
+    Kind(#[from] kab_lab::kind::KindError),
     #[error(transparent)]
     Account(#[from] kab_backend::deploy::DeployError),
     #[error(transparent)]
@@ -76,12 +78,6 @@ pub enum OperatorError {
     Certificates(#[from] certificates::CertificatesError),
     #[error(transparent)]
     Credential(#[from] credentials::MissingCredential),
-}
-
-impl From<StepError> for OperatorError {
-    fn from(error: StepError) -> Self {
-        Self::Step(Box::new(error))
-    }
 }
 
 /// Starts the operator, with its kubeconfig in `work_dir`. The caller must keep the returned
@@ -137,7 +133,7 @@ pub async fn start(
     let only = (!is_moved).then_some(plural.as_str());
     objects.extend(namespaced_access(&objects, &account, only, &default_namespace));
     certify(&mounts, &webhooks, &mut objects)?;
-    webhooks.redirect(&mut objects, cluster.host().map_err(StepError::from)?);
+    webhooks.redirect(&mut objects, cluster.host()?);
     apply(with_namespaces(objects, &account, &default_namespace), cluster, system, recorder)
         .await?;
 
@@ -262,7 +258,7 @@ async fn apply_when_ready(
     while !objects.is_empty() {
         match apply(objects.clone(), cluster, system, recorder).await {
             // The API server names the webhook that did not respond.
-            Err(OperatorError::Step(error))
+            Err(OperatorError::Apply(error))
                 if error.to_string().contains("webhook")
                     && operator.is_none_or(|operator| operator.has_ended().is_none())
                     && Mono::now() < until => {}
@@ -293,6 +289,6 @@ async fn apply(
         at_most: TIMEOUT.into(),
     };
     // No step has run yet, so there are no selected values for placeholders.
-    steps::apply::run(NAME, &step, cluster, system, &Workload::default(), recorder).await?;
+    apply::run(NAME, &step, cluster, system, &Workload::default(), recorder).await?;
     Ok(())
 }

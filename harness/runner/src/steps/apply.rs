@@ -21,7 +21,7 @@ use serde_json::Value;
 use tokio::sync::Mutex;
 
 use super::request::map_strings;
-use super::{StepError, nanoseconds, tenants};
+use super::{nanoseconds, tenants};
 use crate::api::{HttpRequest, HttpResponse, RequestError, send};
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
@@ -38,6 +38,12 @@ const FIELD_MANAGER: &str = "kab-apply";
 pub enum ApplyError {
     #[error(transparent)]
     Ask(#[from] RequestError),
+    #[error(transparent)]
+    Client(#[from] kab_cluster::client::ClientError),
+    #[error(transparent)]
+    System(#[from] kab_backend::deploy::DeployError),
+    #[error(transparent)]
+    Evidence(#[from] kab_evidence::jsonl::JsonlError),
     #[error("{method} {path} failed: {why}")]
     Rejected { method: String, path: String, status: Option<u16>, why: String },
     #[error(
@@ -62,6 +68,18 @@ pub enum ApplyError {
     NotReady { path: String, wanted: &'static str, at_most: Duration },
 }
 
+impl ApplyError {
+    fn rejected(method: &str, path: &str, response: &HttpResponse) -> Self {
+        let status = response.status.map_or_else(String::new, |status| format!("{status}: "));
+        Self::Rejected {
+            method: method.to_owned(),
+            path: path.to_owned(),
+            status: response.status,
+            why: format!("{status}{}", response.excerpt),
+        }
+    }
+}
+
 pub async fn run(
     name: &str,
     step: &Apply,
@@ -69,7 +87,7 @@ pub async fn run(
     system: &System,
     workload: &Workload,
     recorder: &CellRecorder<'_>,
-) -> Result<ApplyResults, StepError> {
+) -> Result<ApplyResults, ApplyError> {
     let client = connect(cluster.admin()?).await?;
     tenants::prepare(step.namespaces, 1, cluster, system).await?;
     let home = system.namespace().await;
@@ -179,8 +197,7 @@ impl Applier<'_> {
         }
         let root = if api_version.contains('/') { "/apis" } else { "/api" };
         let group = format!("{root}/{api_version}");
-        let response = self.send("GET", &group, Vec::new()).await?;
-        let discovery: Value = serde_json::from_slice(&response.body).unwrap_or_default();
+        let discovery = self.read(&group).await?;
         for resource in discovery["resources"].as_array().into_iter().flatten() {
             let name = resource["name"].as_str().filter(|name| !name.contains('/'));
             if let (Some(plural), Some(kind)) = (name, resource["kind"].as_str()) {
@@ -194,6 +211,16 @@ impl Applier<'_> {
         found.ok_or(ApplyError::UnknownKind { api_version, kind })
     }
 
+    /// Returns `null` if nothing is at `path`. Any other failure must not look like that.
+    async fn read(&self, path: &str) -> Result<Value, ApplyError> {
+        let response = self.send("GET", path, Vec::new()).await?;
+        match (response.status, serde_json::from_slice(&response.body)) {
+            (Some(200), Ok(object)) => Ok(object),
+            (Some(404), _) => Ok(Value::Null),
+            _ => Err(ApplyError::rejected("GET", path, &response)),
+        }
+    }
+
     /// Applies or deletes `object`. Returns the bytes sent and, with `until`, the time until ready.
     async fn apply_one(
         &self,
@@ -202,12 +229,8 @@ impl Applier<'_> {
         namespace: &str,
     ) -> Result<(u64, Option<Duration>), ApplyError> {
         let path = object_path(to, &object, namespace);
-        if self.outlives_run && !self.step.delete {
-            let there = self.send("GET", &path, Vec::new()).await?;
-            let there: Value = serde_json::from_slice(&there.body).unwrap_or_default();
-            if is_foreign(&there) {
-                return Err(ApplyError::Foreign(path));
-            }
+        if self.outlives_run && !self.step.delete && is_foreign(&self.read(&path).await?) {
+            return Err(ApplyError::Foreign(path));
         }
         let object = if self.outlives_run { labelled(&object) } else { object };
         let (method, full, body) = match self.step.delete {
@@ -223,14 +246,7 @@ impl Applier<'_> {
         self.log(method, &full, bytes, None, &response);
         let gone = self.step.delete && response.status == Some(404);
         if response.class != Class::Applied && !gone {
-            let status = response.status.map_or_else(String::new, |status| format!("{status}: "));
-            let why = format!("{status}{}", response.excerpt);
-            return Err(ApplyError::Rejected {
-                method: method.to_owned(),
-                path: full,
-                status: response.status,
-                why,
-            });
+            return Err(ApplyError::rejected(method, &full, &response));
         }
         let ready = match self.step.until {
             Some(until) => Some(self.wait(until, &path, &object, response.done).await?),

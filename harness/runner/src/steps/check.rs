@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::JsonlWriter;
-use kab_evidence::results::CheckResults;
+use kab_evidence::results::{CheckResults, StepResults};
 use kab_evidence::store::StoredEntity;
 use kab_scenario::model::Check;
 
@@ -24,18 +24,18 @@ pub async fn run(
     system: &System,
     workload: &Workload,
     recorder: &CellRecorder<'_>,
-) -> Result<CheckResults, StepError> {
+) -> Result<StepResults, StepError> {
     let seeded: u64 = locked(&workload.seeded).values().map(|seed| seed.count).sum();
     let timeout = TIMEOUT + Duration::from_millis(seeded);
     let stored = tokio::time::timeout(timeout, async { system.read().await.stored().await }).await;
     // An unreadable database does not fail the step: the other evidence is still useful.
     let why = match stored {
-        Ok(Ok(stored)) => return save(step, stored, recorder),
+        Ok(Ok(stored)) => return Ok(save(step, stored, recorder)?.into()),
         Ok(Err(error)) => with_causes(&error),
         Err(_) => format!("no response within {} s", timeout.as_secs()),
     };
-    recorder.warn(format!("cannot read the database: {why}"));
-    Ok(CheckResults::default())
+    let results = CheckResults { stored: Some(step.stored.clone()), entities: None };
+    Ok(StepResults::from(results).unreadable(format!("cannot read the database: {why}")))
 }
 
 fn save(

@@ -186,12 +186,15 @@ impl<'a> Steps<'a> {
         // Steps of unknown duration are estimated at one second.
         let estimate = if expected > 1 { format!(", about {expected} s") } else { String::new() };
         recorder.status(&format!("running step {:?} ({}{estimate})", step.name, step.verb.name()));
-        recorder.run.step_started(&step.name, recorded(step.verb.name()))?;
+        recorder.run.step_started(&step.name, recorded(step.verb.name()).into())?;
         let oplog = recorder.oplog.health();
         let results = tokio::select! {
             results = self.run_verb(step) => results?,
             error = await_write_error(&oplog) => return Err(error.into()),
         };
+        if let Some(why) = results.why_unreadable() {
+            recorder.warn(format!("step {:?} has no result: {why}", step.name));
+        }
         oplog.check()?;
         cluster.report_pod_exits(recorder.progress);
         // Kubelets start and stop processes on their own.
@@ -225,9 +228,8 @@ impl<'a> Steps<'a> {
             Verb::Access(spec) => {
                 self.abortable(access::run(name, spec, cluster, system, workload, recorder))
             }
-            Verb::Apply(spec) => {
-                self.abortable(apply::run(name, spec, cluster, system, workload, recorder))
-            }
+            Verb::Apply(spec) => self
+                .abortable(apply::run(name, spec, cluster, system, workload, recorder).err_into()),
             Verb::Audit(spec) => {
                 self.abortable(audit::run(name, spec, cluster, system, workload, recorder))
             }
@@ -446,10 +448,10 @@ impl StepError {
 
     /// Returns true for mistakes in the scenario, and for failures of kab itself.
     const fn is_independent_of_servers(&self) -> bool {
-        use apply::ApplyError::{Foreign, NotACrd};
+        use apply::ApplyError::{Evidence, Foreign, NotACrd};
         matches!(
             self,
-            Self::Apply(Foreign(_) | NotACrd { .. })
+            Self::Apply(Evidence(_) | Foreign(_) | NotACrd { .. })
                 | Self::Ask(_)
                 | Self::Bulk(_)
                 | Self::Condition(_)
@@ -476,6 +478,14 @@ impl StepError {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_record_knows_each_verb() {
+        for verb in Verb::NAMES {
+            let stored = recorded(verb).into();
+            assert!(!matches!(stored, kab_evidence::kinds::StepVerb::Unknown(_)), "{verb}");
+        }
+    }
 
     #[test]
     fn the_status_names_only_steps_that_still_run() {

@@ -20,6 +20,8 @@ use crate::api::stored_text;
 use crate::recorder::CellRecorder;
 use crate::system::System;
 
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
+
 /// One line of `sql.jsonl`: a statement and its outcome.
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -59,7 +61,10 @@ pub async fn run(
     };
     // Select the tenant, as the gateway does.
     config.options(format!("-c app.tenant={tenant}"));
-    let client = Connection::open(&config).await.map_err(failed)?;
+    let opened = tokio::time::timeout(CONNECT_TIMEOUT, Connection::open(&config)).await;
+    let opened =
+        opened.map_err(|_| StepError::Timeout("PostgreSQL accepts a connection".into()))?;
+    let client = opened.map_err(failed)?;
     let statement =
         fill_placeholders(&step.statement, |name| (name == "namespace").then(|| tenant.clone()));
     let began = Mono::now();

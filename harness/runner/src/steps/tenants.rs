@@ -7,7 +7,6 @@ use kab_cluster::client::connect;
 use kab_evidence::tenant;
 use kube::{Api, ResourceExt};
 
-use super::StepError;
 use super::apply::ApplyError;
 use crate::cluster::Cluster;
 use crate::system::System;
@@ -18,7 +17,7 @@ pub async fn prepare(
     identities: u16,
     cluster: &Cluster<'_>,
     system: &System,
-) -> Result<(), StepError> {
+) -> Result<(), ApplyError> {
     let system = system.read().await;
     let (Some(tenants), Deployed::Bare(bare)) = (namespaces, &*system) else { return Ok(()) };
     if cluster.outlives_run() {
@@ -28,7 +27,7 @@ pub async fn prepare(
             let existing =
                 existing.map_err(DeployError::api(format!("searching namespace {name}")))?;
             if existing.is_some_and(|namespace| !namespace.labels().contains_key(LAB_LABEL)) {
-                return Err(ApplyError::Foreign(format!("namespace {name}")).into());
+                return Err(ApplyError::Foreign(format!("namespace {name}")));
             }
         }
     }

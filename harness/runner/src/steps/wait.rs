@@ -5,7 +5,8 @@ use std::future::pending;
 use std::time::Duration;
 
 use kab_cluster::client::connect;
-use kab_evidence::results::WaitResults;
+use kab_evidence::error::with_causes;
+use kab_evidence::results::{StepResults, WaitResults};
 use kab_load::payload::prefix;
 use kab_scenario::condition::Condition as When;
 use kab_scenario::model::{Condition, Wait};
@@ -18,7 +19,8 @@ use crate::recorder::CellRecorder;
 use crate::sync::locked;
 use crate::system::System;
 use crate::workload::Workload;
-use crate::workload::conditions::{await_condition, objects};
+use crate::workload::awaited::{Awaited, Unreadable};
+use crate::workload::conditions::objects;
 
 /// How long to keep waiting after the operator under test has exited: nothing is reconciled then.
 const GRACE: Duration = Duration::from_secs(5);
@@ -29,7 +31,7 @@ pub async fn run(
     system: &System,
     workload: &Workload,
     recorder: &CellRecorder<'_>,
-) -> Result<WaitResults, StepError> {
+) -> Result<StepResults, StepError> {
     let operator = match &*locked(&system.operator) {
         Some(operator) if !operator.restarts => Some(operator.child.clone()),
         _ => None,
@@ -46,6 +48,10 @@ pub async fn run(
     let missing = tokio::select! {
         missing = wait(at_most) => missing?,
         () = operator_ended => wait(GRACE.min(at_most)).await?,
+    };
+    let missing = match missing {
+        Ok(missing) => missing,
+        Err(error) => return Ok(StepResults::default().unreadable(with_causes(&error))),
     };
     if missing > 0 {
         let time = step.at_most;
@@ -71,7 +77,7 @@ pub async fn run(
             }
         });
     }
-    Ok(WaitResults { missing, until: json!(step.until) })
+    Ok(WaitResults { missing, until: json!(step.until) }.into())
 }
 
 /// Waits up to `at_most`, and returns how many notifications, watchers or objects are still missing.
@@ -81,13 +87,13 @@ async fn missing(
     cluster: &Cluster<'_>,
     system: &System,
     workload: &Workload,
-) -> Result<usize, StepError> {
+) -> Result<Result<usize, Unreadable>, StepError> {
     let when = match &step.until {
-        Condition::Delivered => return Ok(workload.subscriptions.undelivered(at_most).await),
-        Condition::Current => return Ok(workload.subscriptions.behind(at_most).await),
+        Condition::Delivered => return Ok(Ok(workload.subscriptions.undelivered(at_most).await)),
+        Condition::Current => return Ok(Ok(workload.subscriptions.behind(at_most).await)),
         Condition::Elapsed => {
             tokio::time::sleep(at_most).await;
-            return Ok(0);
+            return Ok(Ok(0));
         }
         Condition::Met(when) => When::compile(when).map_err(StepError::Condition)?,
     };
@@ -101,5 +107,15 @@ async fn missing(
     let namespaces = system.namespaces().await;
     let objects =
         namespaces.iter().map(|name| objects(client.clone(), system.entity.as_ref(), name));
-    Ok(await_condition(objects.collect(), &when, is_wanted, at_most).await)
+    let seeded = match (&step.object, &step.of) {
+        (None, Some(of)) => locked(&workload.seeded).get(of).map(|seed| seed.count),
+        _ => None,
+    };
+    let awaited = Awaited {
+        collections: objects.collect(),
+        when: &when,
+        is_wanted: &is_wanted,
+        expected: seeded.and_then(|count| usize::try_from(count).ok()).unwrap_or(1),
+    };
+    Ok(awaited.missing_after(at_most).await)
 }

@@ -4,7 +4,6 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use futures::StreamExt;
-use futures::stream::select_all;
 use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
 use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
@@ -23,7 +22,7 @@ use tokio::task::JoinHandle;
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The pause after a failed watch.
-const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+pub(super) const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A background watch that records when each write is reconciled.
 #[derive(Debug)]
@@ -116,49 +115,6 @@ pub fn objects(client: Client, own: Option<&Outline>, namespace: &str) -> Api<Ob
         true => Api::namespaced_with(client, namespace, &resource),
         false => Api::all_with(client, &resource),
     }
-}
-
-/// Waits until there is an object with a wanted name, and all such objects of all `collections` meet `when`. Returns how
-/// many do not meet it after `at_most`.
-pub async fn await_condition(
-    collections: Vec<Api<ObjectText>>,
-    when: &Condition,
-    is_wanted: impl Fn(&str) -> bool,
-    at_most: Duration,
-) -> usize {
-    // Whether each wanted object meets it, by the index of its collection and its name.
-    let mut found = HashMap::new();
-    let mut unlisted: HashSet<usize> = (0..collections.len()).collect();
-    let met = async {
-        let watch = |(index, objects)| {
-            watcher(objects, watcher::Config::default()).map(move |event| (index, event)).boxed()
-        };
-        let mut events = select_all(collections.into_iter().enumerate().map(watch));
-        while let Some((index, event)) = events.next().await {
-            match event {
-                Ok(Event::<ObjectText>::InitApply(object) | Event::Apply(object)) => {
-                    let name = object.name_any();
-                    if is_wanted(&name) {
-                        found.insert((index, name), when.holds(object.json()));
-                    }
-                }
-                Ok(Event::Delete(object)) => drop(found.remove(&(index, object.name_any()))),
-                Ok(Event::Init) => {
-                    found.retain(|(collection, _), _| *collection != index);
-                    unlisted.insert(index);
-                }
-                Ok(Event::InitDone) => drop(unlisted.remove(&index)),
-                Err(_) => tokio::time::sleep(RETRY_INTERVAL).await,
-            }
-            if unlisted.is_empty() && !found.is_empty() && found.values().all(|met| *met) {
-                return;
-            }
-        }
-    };
-    let all = tokio::time::timeout(at_most, met).await;
-    let unmet = found.values().filter(|met| !**met).count();
-    // If no object exists, one counts as missing.
-    if all.is_ok() { 0 } else { unmet.max(1) }
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! The client-side state that steps pass on to later steps: operation ids, created objects,
 //! selected values and subscribers.
 
+pub mod awaited;
 pub mod conditions;
 mod subscriptions;
 

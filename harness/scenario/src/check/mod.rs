@@ -8,6 +8,7 @@ mod counter;
 pub mod crd_references;
 mod curve;
 mod datastore;
+pub mod direction;
 mod disk;
 mod disruption;
 pub mod entity;

@@ -219,6 +219,7 @@ fn load_with(
     })?;
     let (remedies, mut remaining) = remedy::runnable(&root, &scenario.spec);
     if is_strict {
+        remaining.extend(check::direction::warning(&root, &scenario.spec));
         remaining.extend(check::template::problems(&root, &scenario.spec));
         remaining.extend(check::crd_references::problems(&root, &scenario.spec));
         remaining.extend(check::requests::warnings(&root));

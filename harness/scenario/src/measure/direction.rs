@@ -1,85 +1,46 @@
-//! Tells from its name whether more of a measurement is better. There is no default: an accepted request is good in a
-//! test of availability, and bad in a test of permissions.
+//! Tells whether more of a measurement is better, also in arithmetic. Each measurement declares that at its field.
 
 use cel::Program;
 use cel::common::ast::{Expr, LiteralValue, operators};
 use cel::parser::Expression;
 
 use super::arithmetic::{is_arithmetic, path};
+use super::{Declared, Kind};
 use crate::model::Better::{self, Higher, Lower, Neither};
 
-#[rustfmt::skip]
-const LOWER: &[&str] = &[
-    // Times
-    "p50", "p90", "p99", "p999", "max", "mean", "low", "high", "above", "atMost", "took", "longest",
-    "failingFor",
-    // Resources
-    "cpu", "cpuPerOk", "cpuPerOp", "cores", "restCores", "memory", "peak", "residentPeak", "heapPeak",
-    "goroutinesPeak", "openFilesPeak", "queuePeak", "written", "bytesPerOp", "size", "growth", "inUse",
-    "inUseGrowth", "quotaUsed", "perMinute", "changesPerMinute",
-    // Failures
-    "failed", "indeterminate", "dropped", "missed", "retried", "throttled", "unavailable", "tooMany",
-    "serverErrors", "failedOpen", "conflict", "conflicts", "conflictRate", "attemptsPerSuccess", "givenUp",
-    "givenUpRate", "wastedRequests", "wastedBytes", "kills", "killsBeforeFault",
-    // Wrong or exposed data
-    "lost", "lostAtMost", "lostRate", "missing", "duplicated", "invented", "failedPresent", "violations",
-    "inverted", "halfDone", "broken", "vanished", "appeared", "leaks", "leaking", "disclosed",
-    "unusedPermissions", "undisturbedBugs", "unrepaired", "unrecovered",
-    // Disturbed watches
-    "behind", "pending", "cutOff", "expired", "relists", "relisted", "reconnects", "failedLists",
-    "endedEarly", "terminated", "silentWatchers",
-];
-
-const HIGHER: &[&str] = &[
-    "ok",
-    "acknowledged",
-    "goodput",
-    "achieved",
-    "repeated",
-    "transfers",
-    "delivered",
-    "announced",
-    "present",
-    "openedWatchers",
-    "coverage",
-];
-
-/// The totals that other counts are a part of. In arithmetic, they leave the direction to the other operand.
-const TOTALS: &[&str] = &[
-    "scheduled",
-    "sent",
-    "expected",
-    "attempts",
-    "watchers",
-    "subscribers",
-    "clients",
-    "objects",
-    "copied",
-];
-
-/// Returns the better direction of a measurement, or of arithmetic over measurements, if kab knows it.
-pub fn better(text: &str) -> Option<Better> {
-    let direction = match is_arithmetic(text) {
-        true => of_expression(Program::compile(text).ok()?.expression())?,
-        false => of_path(text)?,
-    };
-    (direction != Neither).then_some(direction)
+impl Declared<'_> {
+    /// Returns the better direction of a measurement, or of arithmetic over measurements, if kab knows it.
+    pub fn better(&self, text: &str) -> Option<Better> {
+        let direction = match is_arithmetic(text) {
+            true => of_expression(Program::compile(text).ok()?.expression(), self)?,
+            false => of_path(text, self)?,
+        };
+        (direction != Neither).then_some(direction)
+    }
 }
 
-fn of_path(path: &str) -> Option<Better> {
-    match path.split('.').collect::<Vec<_>>()[..] {
-        [_, "capacity", "passed" | "held" | "failed" | "broke"]
-        | [_, "accepted" | "availability" | "coverage" | "layers", _]
-        | [_, "refused", "filler" | "body"] => Some(Higher),
-        ["died", _] | [_, "anomalies", _] => Some(Lower),
-        [.., name] if LOWER.contains(&name) => Some(Lower),
-        [.., name] if HIGHER.contains(&name) => Some(Higher),
-        [.., name] if TOTALS.contains(&name) => Some(Neither),
+/// Guesses the direction of a headline from its last word. CI gates rely on this rule of commit 88e403d8, so it must not change.
+pub fn assumed_better(text: &str) -> Option<Better> {
+    let (group, last) = text.rsplit_once('.').unwrap_or_default();
+    match last {
+        "status" | "value" | "count" => None,
+        "ok" | "delivered" | "announced" | "present" | "passed" | "held" | "achieved" => {
+            Some(Higher)
+        }
+        _ if group.ends_with(".accepted") => Some(Higher),
+        _ => Some(Lower),
+    }
+}
+
+fn of_path(path: &str, declared: &Declared<'_>) -> Option<Better> {
+    match declared.at(path)? {
+        Kind::Directed(better, _) => Some(better),
+        Kind::Duration => Some(Lower),
         _ => None,
     }
 }
 
-fn of_expression(expression: &Expression) -> Option<Better> {
+fn of_expression(expression: &Expression, declared: &Declared<'_>) -> Option<Better> {
     let call = match &expression.expr {
         Expr::Call(call) => call,
         // A negative factor would turn the direction around.
@@ -89,9 +50,9 @@ fn of_expression(expression: &Expression) -> Option<Better> {
         Expr::Literal(LiteralValue::Double(number)) => {
             return (*number.inner() >= 0.0).then_some(Neither);
         }
-        _ => return of_path(&path(expression)?),
+        _ => return of_path(&path(expression)?, declared),
     };
-    let operand = |index: usize| of_expression(call.args.get(index)?);
+    let operand = |index: usize| of_expression(call.args.get(index)?, declared);
     match call.func_name.as_str() {
         operators::ADD | operators::MULTIPLY => agreed(operand(0)?, operand(1)?),
         operators::SUBSTRACT | operators::DIVIDE => agreed(operand(0)?, opposite(operand(1)?)),
@@ -120,7 +81,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_direction_follows_from_the_names_or_is_unknown() {
+    fn a_direction_follows_from_the_measurements_or_is_unknown() {
+        let declared = Declared::new([
+            ("write", "load"),
+            ("accepted", "load"),
+            ("killed", "transfer"),
+            ("race", "contend"),
+            ("message", "boundary"),
+            ("most", "search"),
+            ("attack", "request"),
+            ("orphaned", "request"),
+        ]);
         for (text, expected) in [
             ("write.response.p99", Some(Lower)),
             ("killed.broken", Some(Lower)),
@@ -139,14 +110,19 @@ mod tests {
             ("attack.outcomes.applied", None),
             ("orphaned.status", None),
         ] {
-            assert_eq!(better(text), expected, "{text}");
+            assert_eq!(declared.better(text), expected, "{text}");
         }
     }
 
     #[test]
-    fn each_name_is_that_of_a_measurement() {
-        for name in [LOWER, HIGHER, TOTALS].concat() {
-            assert!(include_str!("names.rs").contains(&format!("(\"{name}\",")), "{name}");
+    fn the_guess_is_that_less_is_better_except_for_successes_and_plain_values() {
+        for (text, expected) in [
+            ("race.outcomes.applied - 1", Some(Lower)),
+            ("write.ops.failed + write.ops.ok", Some(Higher)),
+            ("orphaned.status", None),
+            ("list.count", None),
+        ] {
+            assert_eq!(assumed_better(text), expected, "{text}");
         }
     }
 }

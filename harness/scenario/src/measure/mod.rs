@@ -15,9 +15,11 @@ use std::sync::{Arc, LazyLock};
 use cel::{Context, Program, Value};
 use kab_condition::context;
 
+use crate::model::{Better, Spec};
 use crate::parse::renamed;
 use Kind::{
-    Bool, Bytes, Cores, Double, Duration, Each, Group, Int, Old, Open, Rate, Samples, Share, Text,
+    Bool, Bytes, Cores, Directed, Double, Duration, Each, Group, Int, Old, Open, Rate, Samples,
+    Share, Text,
 };
 
 /// The type of a measurement, or of a group of measurements.
@@ -47,10 +49,12 @@ pub enum Kind {
     Each(&'static [(&'static str, Kind)]),
     /// An old alias of the named sibling. Claims may use both names.
     Old(&'static str),
+    /// A number for which kab knows the better direction. [`Kind::get`] returns the number's own type.
+    Directed(Better, &'static Kind),
 }
 
 pub use arithmetic::{is_arithmetic, number};
-pub use direction::better;
+pub use direction::assumed_better;
 pub use names::{PROBE, ROOTS};
 
 /// Returns the measurements of a verb, by its current or old name, if it has any.
@@ -58,12 +62,47 @@ pub fn measured(verb: &str) -> Option<Kind> {
     Group(&names::VERBS).get(renamed::current(verb))
 }
 
+/// The measurements that exist in a scenario, by the first part of their paths.
+#[derive(Debug, Clone)]
+pub struct Declared<'a>(HashMap<&'a str, Kind>);
+
+impl<'a> Declared<'a> {
+    /// Takes the name and the verb of each step.
+    pub fn new(steps: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
+        let steps = steps.into_iter().filter_map(|(name, verb)| Some((name, measured(verb)?)));
+        Self(steps.chain(ROOTS).collect())
+    }
+
+    pub fn of(spec: &'a Spec) -> Self {
+        Self::new(spec.steps.iter().map(|step| (step.name.as_str(), step.verb.name())))
+    }
+
+    fn at(&self, path: &str) -> Option<Kind> {
+        let mut parts = path.split('.');
+        let root = *self.0.get(parts.next()?)?;
+        parts.try_fold(root, Kind::declared)
+    }
+
+    /// Returns true if a slower machine alone can change the measurement at `path`.
+    pub fn depends_on_speed(&self, path: &str) -> bool {
+        matches!(self.at(path), Some(Duration | Directed(_, Rate | Cores)))
+    }
+}
+
 impl Kind {
     /// Returns the type of the field `name`, resolving old names.
     pub fn get(self, name: &str) -> Option<Self> {
+        match self.declared(name)? {
+            Directed(_, kind) => Some(*kind),
+            kind => Some(kind),
+        }
+    }
+
+    /// Like [`Self::get`], but keeps the direction.
+    fn declared(self, name: &str) -> Option<Self> {
         match self {
             Group(fields) => match fields.iter().find(|(n, _)| *n == name)? {
-                (_, Old(now)) => self.get(now),
+                (_, Old(now)) => self.declared(now),
                 (_, kind) => Some(*kind),
             },
             Open => Some(Open),
@@ -107,6 +146,7 @@ impl Kind {
                 fields.collect::<HashMap<_, _>>().into()
             }
             Open | Each(_) => HashMap::<String, Value>::new().into(),
+            Directed(_, kind) => kind.sample(expression),
             Old(_) => Value::Null,
         }
     }

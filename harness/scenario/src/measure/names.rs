@@ -2,6 +2,7 @@
 //! To regenerate: `just regenerate`.
 
 use super::Kind::{self, *};
+use crate::model::Better::*;
 
 /// The top-level names in claims, apart from the names of steps.
 pub const ROOTS: [(&str, Kind); 7] = [
@@ -30,11 +31,14 @@ const HOST: Kind = Group(&[
     ("backgroundCores", Cores), ("foreignCores", Old("backgroundCores")), ("steal", Share),
 ]);
 const SERVER_APISERVER: Kind = Group(&[
-    ("cpu", Duration), ("cpuPerOk", Duration), ("cores", Cores), ("residentPeak", Bytes),
-    ("openFilesPeak", Int), ("written", Bytes), ("heapPeak", Bytes), ("goroutinesPeak", Int),
+    ("cpu", Duration), ("cpuPerOk", Duration), ("cores", Directed(Lower, &Cores)),
+    ("residentPeak", Directed(Lower, &Bytes)), ("openFilesPeak", Directed(Lower, &Int)),
+    ("written", Directed(Lower, &Bytes)), ("heapPeak", Directed(Lower, &Bytes)),
+    ("goroutinesPeak", Directed(Lower, &Int)),
 ]);
 const SERVER_MEMORY: Kind = Group(&[
-    ("limit", Bytes), ("peak", Bytes), ("kills", Int), ("killsBeforeFault", Int),
+    ("limit", Bytes), ("peak", Directed(Lower, &Bytes)), ("kills", Directed(Lower, &Int)),
+    ("killsBeforeFault", Directed(Lower, &Int)),
 ]);
 const SERVER_APF_WAIT_P50: Kind = Group(&[
     ("above", Duration), ("atMost", Duration),
@@ -44,28 +48,30 @@ const SERVER_APF_WAIT: Kind = Group(&[
     ("p99", SERVER_APF_WAIT_P50),
 ]);
 const SERVER_APF: Kind = Group(&[
-    ("dispatched", Int), ("rejected", Int), ("queuePeak", Int), ("seatsPeak", Int),
-    ("wait", SERVER_APF_WAIT),
+    ("dispatched", Int), ("rejected", Int), ("queuePeak", Directed(Lower, &Int)),
+    ("seatsPeak", Int), ("wait", SERVER_APF_WAIT),
 ]);
 const SERVER_REQUESTS: Kind = Group(&[
-    ("total", Int), ("tooMany", Int), ("serverErrors", Int), ("writes", SERVER_APF_WAIT),
+    ("total", Int), ("tooMany", Directed(Lower, &Int)), ("serverErrors", Directed(Lower, &Int)),
+    ("writes", SERVER_APF_WAIT),
 ]);
 const SERVER_WEBHOOK: Kind = Group(&[
-    ("duration", SERVER_APF_WAIT), ("rejected", Int), ("failedOpen", Int),
+    ("duration", SERVER_APF_WAIT), ("rejected", Int), ("failedOpen", Directed(Lower, &Int)),
 ]);
 const SERVER_LISTS: Kind = Group(&[
     ("read", Int), ("returned", Int),
 ]);
 const SERVER_WATCH: Kind = Group(&[
-    ("openPeak", Int), ("terminated", Int), ("eventsSent", Int), ("eventsReceived", Int),
-    ("initializations", Int), ("capacityChanges", Int),
+    ("openPeak", Int), ("terminated", Directed(Lower, &Int)), ("eventsSent", Int),
+    ("eventsReceived", Int), ("initializations", Int), ("capacityChanges", Int),
 ]);
 const SERVER_DB: Kind = Group(&[
-    ("size", Bytes), ("growth", Bytes), ("inUse", Bytes), ("inUseGrowth", Bytes),
-    ("quotaUsed", Share),
+    ("size", Directed(Lower, &Bytes)), ("growth", Directed(Lower, &Bytes)),
+    ("inUse", Directed(Lower, &Bytes)), ("inUseGrowth", Directed(Lower, &Bytes)),
+    ("quotaUsed", Directed(Lower, &Share)),
 ]);
 const SERVER_SCRAPES: Kind = Group(&[
-    ("apiserver", Int), ("etcd", Int), ("failed", Int), ("cpu", Duration),
+    ("apiserver", Int), ("etcd", Int), ("failed", Directed(Lower, &Int)), ("cpu", Duration),
 ]);
 const SERVER: Kind = Group(&[
     ("apiserver", SERVER_APISERVER), ("etcd", SERVER_APISERVER), ("memory", SERVER_MEMORY),
@@ -79,34 +85,41 @@ const WATCH_LAG: Kind = Group(&[
     ("max", Duration), ("mean", Duration),
 ]);
 const WATCH_ACROSS: Kind = Group(&[
-    ("received", Int), ("inverted", Int), ("longest", Duration),
+    ("received", Int), ("inverted", Directed(Lower, &Int)), ("longest", Duration),
 ]);
 const WATCH: Kind = Group(&[
-    ("expected", Int), ("delivered", Int), ("relisted", Int), ("coalesced", Int), ("cutOff", Int),
-    ("pending", Int), ("silent", Int), ("lost", Int), ("duplicated", Int), ("watchers", Int),
-    ("openedWatchers", Int), ("silentWatchers", Int), ("opened", Int), ("reconnects", Int),
-    ("relists", Int), ("failedLists", Int), ("expired", Int), ("bookmarks", Int),
-    ("endedEarly", Int), ("lag", WATCH_LAG), ("disconnected", WATCH_LAG),
-    ("away", Old("disconnected")), ("across", WATCH_ACROSS), ("violations", Int),
-    ("coverage", Share), ("ordered", Bool), ("unique", Bool), ("atomic", Bool), ("reliable", Bool),
-    ("resumable", Bool), ("bookmarkable", Bool),
+    ("expected", Directed(Neither, &Int)), ("delivered", Directed(Higher, &Int)),
+    ("relisted", Directed(Lower, &Int)), ("coalesced", Int), ("cutOff", Directed(Lower, &Int)),
+    ("pending", Directed(Lower, &Int)), ("silent", Int), ("lost", Directed(Lower, &Int)),
+    ("duplicated", Directed(Lower, &Int)), ("watchers", Directed(Neither, &Int)),
+    ("openedWatchers", Directed(Higher, &Int)), ("silentWatchers", Directed(Lower, &Int)),
+    ("opened", Int), ("reconnects", Directed(Lower, &Int)), ("relists", Directed(Lower, &Int)),
+    ("failedLists", Directed(Lower, &Int)), ("expired", Directed(Lower, &Int)), ("bookmarks", Int),
+    ("endedEarly", Directed(Lower, &Int)), ("lag", WATCH_LAG), ("disconnected", WATCH_LAG),
+    ("away", Old("disconnected")), ("across", WATCH_ACROSS), ("violations", Directed(Lower, &Int)),
+    ("coverage", Directed(Higher, &Share)), ("ordered", Bool), ("unique", Bool), ("atomic", Bool),
+    ("reliable", Bool), ("resumable", Bool), ("bookmarkable", Bool),
 ]);
 const DIED: Kind = Group(&[
-    ("gateway", Int), ("webhook", Int), ("informer", Int), ("operator", Int), ("relay", Int),
-    ("consumer", Int), ("apiserver", Int),
+    ("gateway", Directed(Lower, &Int)), ("webhook", Directed(Lower, &Int)),
+    ("informer", Directed(Lower, &Int)), ("operator", Directed(Lower, &Int)),
+    ("relay", Directed(Lower, &Int)), ("consumer", Directed(Lower, &Int)),
+    ("apiserver", Directed(Lower, &Int)),
 ]);
 const NOTIFICATIONS: Kind = Group(&[
     ("received", Int), ("nameless", Int),
 ]);
 const LOAD_OPS: Kind = Group(&[
-    ("scheduled", Int), ("sent", Int), ("ok", Int), ("unchanged", Int), ("failed", Int),
-    ("indeterminate", Int), ("dropped", Int), ("missed", Old("dropped")),
+    ("scheduled", Directed(Neither, &Int)), ("sent", Directed(Neither, &Int)),
+    ("ok", Directed(Higher, &Int)), ("unchanged", Int), ("failed", Directed(Lower, &Int)),
+    ("indeterminate", Directed(Lower, &Int)), ("dropped", Directed(Lower, &Int)),
+    ("missed", Old("dropped")),
 ]);
 const LOAD_MEDIA: Kind = Group(&[
     ("json", Int), ("cbor", Int), ("protobuf", Int), ("other", Int),
 ]);
 const LOAD_RATE: Kind = Group(&[
-    ("intended", Rate), ("achieved", Rate),
+    ("intended", Rate), ("achieved", Directed(Higher, &Rate)),
 ]);
 const LOAD_RESPONSE_INTERVAL_P50: Kind = Group(&[
     ("low", Duration), ("high", Duration),
@@ -134,8 +147,9 @@ const LOAD_RESPONSE: Kind = Group(&[
     ("interval", LOAD_RESPONSE_INTERVAL), ("bound", LOAD_RESPONSE_BOUND), ("ok", LOAD_RESPONSE_OK),
 ]);
 const LOAD_KINDS_CREATE_OPS: Kind = Group(&[
-    ("sent", Int), ("ok", Int), ("unchanged", Int), ("failed", Int), ("indeterminate", Int),
-    ("dropped", Int), ("missed", Old("dropped")),
+    ("sent", Directed(Neither, &Int)), ("ok", Directed(Higher, &Int)), ("unchanged", Int),
+    ("failed", Directed(Lower, &Int)), ("indeterminate", Directed(Lower, &Int)),
+    ("dropped", Directed(Lower, &Int)), ("missed", Old("dropped")),
 ]);
 const LOAD_KINDS_CREATE: Kind = Group(&[
     ("ops", LOAD_KINDS_CREATE_OPS), ("response", LOAD_RESPONSE), ("service", LOAD_RESPONSE),
@@ -145,29 +159,34 @@ const LOAD_KINDS: Kind = Group(&[
     ("update", LOAD_KINDS_CREATE), ("patch", LOAD_KINDS_CREATE), ("delete", LOAD_KINDS_CREATE),
 ]);
 const LOAD_PHASES: Kind = Each(&[
-    ("expected", Int), ("lost", Int), ("lag", LOAD_RESPONSE_OK),
+    ("expected", Directed(Neither, &Int)), ("lost", Directed(Lower, &Int)),
+    ("lag", LOAD_RESPONSE_OK),
 ]);
 const LOAD_DELIVERY: Kind = Group(&[
-    ("subscribers", Int), ("acknowledged", Int), ("expected", Int), ("delivered", Int),
-    ("lost", Int), ("duplicated", Int), ("unacknowledged", Int), ("lag", LOAD_RESPONSE_OK),
+    ("subscribers", Directed(Neither, &Int)), ("acknowledged", Directed(Higher, &Int)),
+    ("expected", Directed(Neither, &Int)), ("delivered", Directed(Higher, &Int)),
+    ("lost", Directed(Lower, &Int)), ("duplicated", Directed(Lower, &Int)), ("unacknowledged", Int),
+    ("lag", LOAD_RESPONSE_OK),
 ]);
 const LOAD_WATCHED_RECOVERY: Kind = Group(&[
-    ("behind", Int), ("took", Duration),
+    ("behind", Directed(Lower, &Int)), ("took", Duration),
 ]);
 const LOAD_WATCHED: Kind = Group(&[
-    ("received", Int), ("lag", WATCH_LAG), ("ended", Int), ("relisted", Int),
+    ("received", Int), ("lag", WATCH_LAG), ("ended", Int), ("relisted", Directed(Lower, &Int)),
     ("recovery", LOAD_WATCHED_RECOVERY), ("disconnected", WATCH_LAG), ("away", Old("disconnected")),
 ]);
 const LOAD_COVERAGE: Kind = Group(&[
-    ("gateway", Share), ("webhook", Share), ("informer", Share), ("delivery", Share),
-    ("complete", Share),
+    ("gateway", Directed(Higher, &Share)), ("webhook", Directed(Higher, &Share)),
+    ("informer", Directed(Higher, &Share)), ("delivery", Directed(Higher, &Share)),
+    ("complete", Directed(Higher, &Share)),
 ]);
 const LOAD_STORED: Kind = Group(&[
-    ("expected", Int), ("present", Int), ("missing", Int), ("indeterminatePresent", Int),
-    ("failedPresent", Int),
+    ("expected", Directed(Neither, &Int)), ("present", Directed(Higher, &Int)),
+    ("missing", Directed(Lower, &Int)), ("indeterminatePresent", Int),
+    ("failedPresent", Directed(Lower, &Int)),
 ]);
 const LOAD_DELETES: Kind = Group(&[
-    ("expected", Int), ("announced", Int),
+    ("expected", Directed(Neither, &Int)), ("announced", Directed(Higher, &Int)),
 ]);
 const LOAD_REVIEWS: Kind = Group(&[
     ("own", Int), ("foreign", Int),
@@ -197,7 +216,7 @@ const LOAD_WATERFALL: Kind = Group(&[
     ("acknowledgement", LOAD_WATERFALL_ACKNOWLEDGEMENT), ("delivery", LOAD_WATERFALL_DELIVERY),
 ]);
 const LOAD_APISERVER: Kind = Group(&[
-    ("count", Int), ("coverage", Share), ("outside", Int),
+    ("count", Int), ("coverage", Directed(Higher, &Share)), ("outside", Int),
     ("whole", LOAD_WATERFALL_ACKNOWLEDGEMENT_WHOLE),
     ("entrance", LOAD_WATERFALL_ACKNOWLEDGEMENT_WHOLE),
     ("handler", LOAD_WATERFALL_ACKNOWLEDGEMENT_WHOLE),
@@ -208,8 +227,9 @@ const LOAD_APISERVER: Kind = Group(&[
     ("other", LOAD_WATERFALL_ACKNOWLEDGEMENT_WHOLE),
 ]);
 const LOAD_COST: Kind = Group(&[
-    ("cpu", Duration), ("cpuPerOp", Duration), ("cores", Cores), ("restCores", Cores),
-    ("written", Bytes), ("bytesPerOp", Bytes),
+    ("cpu", Duration), ("cpuPerOp", Duration), ("cores", Directed(Lower, &Cores)),
+    ("restCores", Directed(Lower, &Cores)), ("written", Directed(Lower, &Bytes)),
+    ("bytesPerOp", Directed(Lower, &Bytes)),
 ]);
 const LOAD: Kind = Group(&[
     ("ops", LOAD_OPS), ("failingFor", Duration), ("classes", Open), ("media", LOAD_MEDIA),
@@ -218,91 +238,106 @@ const LOAD: Kind = Group(&[
     ("delivery", LOAD_DELIVERY), ("watched", LOAD_WATCHED), ("coverage", LOAD_COVERAGE),
     ("stored", LOAD_STORED), ("deletes", LOAD_DELETES), ("reviews", LOAD_REVIEWS),
     ("waterfall", LOAD_WATERFALL), ("apiserver", LOAD_APISERVER), ("cost", LOAD_COST),
-    ("retried", Int), ("server", SERVER),
+    ("retried", Directed(Lower, &Int)), ("server", SERVER),
 ]);
 const SEARCH_CAPACITY: Kind = Group(&[
-    ("passed", Rate), ("held", Old("passed")), ("failed", Rate), ("broke", Old("failed")),
-    ("probes", Int), ("contradictions", Int), ("generatorLimited", Bool), ("complete", Bool),
+    ("passed", Directed(Higher, &Rate)), ("held", Old("passed")),
+    ("failed", Directed(Higher, &Rate)), ("broke", Old("failed")), ("probes", Int),
+    ("contradictions", Int), ("generatorLimited", Bool), ("complete", Bool),
 ]);
 const SEARCH: Kind = Group(&[
     ("capacity", SEARCH_CAPACITY), ("server", SERVER),
 ]);
 const SUBSCRIBE: Kind = Group(&[
-    ("expected", Int), ("delivered", Int), ("relisted", Int), ("coalesced", Int), ("cutOff", Int),
-    ("pending", Int), ("silent", Int), ("lost", Int), ("duplicated", Int), ("watchers", Int),
-    ("openedWatchers", Int), ("silentWatchers", Int), ("opened", Int), ("reconnects", Int),
-    ("relists", Int), ("failedLists", Int), ("expired", Int), ("bookmarks", Int),
-    ("endedEarly", Int), ("lag", WATCH_LAG), ("disconnected", WATCH_LAG),
+    ("expected", Directed(Neither, &Int)), ("delivered", Directed(Higher, &Int)),
+    ("relisted", Directed(Lower, &Int)), ("coalesced", Int), ("cutOff", Directed(Lower, &Int)),
+    ("pending", Directed(Lower, &Int)), ("silent", Int), ("lost", Directed(Lower, &Int)),
+    ("duplicated", Directed(Lower, &Int)), ("watchers", Directed(Neither, &Int)),
+    ("openedWatchers", Directed(Higher, &Int)), ("silentWatchers", Directed(Lower, &Int)),
+    ("opened", Int), ("reconnects", Directed(Lower, &Int)), ("relists", Directed(Lower, &Int)),
+    ("failedLists", Directed(Lower, &Int)), ("expired", Directed(Lower, &Int)), ("bookmarks", Int),
+    ("endedEarly", Directed(Lower, &Int)), ("lag", WATCH_LAG), ("disconnected", WATCH_LAG),
     ("away", Old("disconnected")),
 ]);
 const HISTORY_OPS: Kind = Group(&[
-    ("sent", Int), ("checked", Int), ("rejected", Int), ("unknown", Int), ("writes", Int),
-    ("lists", Int), ("events", Int),
+    ("sent", Directed(Neither, &Int)), ("checked", Int), ("rejected", Int), ("unknown", Int),
+    ("writes", Int), ("lists", Int), ("events", Int),
 ]);
 const HISTORY_OBJECTS: Kind = Group(&[
     ("checked", Int), ("undecided", Int),
 ]);
 const HISTORY_ANOMALIES: Kind = Group(&[
-    ("ignoredFinalizer", Int), ("ignoredPrecondition", Int), ("repeatedRemoval", Int),
-    ("wrongRevision", Int), ("lostWrite", Int), ("deletedObjectReturns", Int), ("tornList", Int),
-    ("staleRead", Int), ("droppedEvent", Int), ("wrongEvent", Int), ("phantomWrite", Int),
-    ("ambiguousRevision", Int), ("revisionWentBack", Int), ("notLinearizable", Int),
+    ("ignoredFinalizer", Directed(Lower, &Int)), ("ignoredPrecondition", Directed(Lower, &Int)),
+    ("repeatedRemoval", Directed(Lower, &Int)), ("wrongRevision", Directed(Lower, &Int)),
+    ("lostWrite", Directed(Lower, &Int)), ("deletedObjectReturns", Directed(Lower, &Int)),
+    ("tornList", Directed(Lower, &Int)), ("staleRead", Directed(Lower, &Int)),
+    ("droppedEvent", Directed(Lower, &Int)), ("wrongEvent", Directed(Lower, &Int)),
+    ("phantomWrite", Directed(Lower, &Int)), ("ambiguousRevision", Directed(Lower, &Int)),
+    ("revisionWentBack", Directed(Lower, &Int)), ("notLinearizable", Directed(Lower, &Int)),
 ]);
 const HISTORY_AVAILABILITY: Kind = Group(&[
-    ("overall", Share), ("duringFaults", Share),
+    ("overall", Directed(Higher, &Share)), ("duringFaults", Directed(Higher, &Share)),
 ]);
 const HISTORY_FAULTS: Kind = Group(&[
-    ("injected", Int), ("effective", Int), ("unrecovered", Int),
+    ("injected", Int), ("effective", Int), ("unrecovered", Directed(Lower, &Int)),
 ]);
 const HISTORY_RECOVERY: Kind = Group(&[
     ("p50", Duration), ("max", Duration),
 ]);
 const HISTORY: Kind = Group(&[
-    ("valid", Bool), ("violated", Bool), ("undecided", Bool), ("violations", Int),
+    ("valid", Bool), ("violated", Bool), ("undecided", Bool), ("violations", Directed(Lower, &Int)),
     ("ops", HISTORY_OPS), ("objects", HISTORY_OBJECTS), ("anomalies", HISTORY_ANOMALIES),
     ("availability", HISTORY_AVAILABILITY), ("faults", HISTORY_FAULTS),
     ("recovery", HISTORY_RECOVERY),
 ]);
 const REQUEST_OUTCOMES: Kind = Group(&[
-    ("applied", Int), ("conflict", Int), ("denied", Int), ("invalid", Int), ("tooLarge", Int),
-    ("throttled", Int), ("unavailable", Int), ("indeterminate", Int),
+    ("applied", Int), ("conflict", Directed(Lower, &Int)), ("denied", Int), ("invalid", Int),
+    ("tooLarge", Int), ("throttled", Directed(Lower, &Int)), ("unavailable", Directed(Lower, &Int)),
+    ("indeterminate", Directed(Lower, &Int)),
 ]);
 const REQUEST: Kind = Group(&[
     ("status", Int), ("class", Text), ("took", Duration), ("response", LOAD_RESPONSE_OK),
-    ("bytes", Bytes), ("attempts", Int), ("answered", Int), ("outcomes", REQUEST_OUTCOMES),
-    ("found", Bool), ("value", Text), ("number", Double), ("count", Int), ("server", SERVER),
-    ("cost", LOAD_COST), ("watchers", LOAD_WATCHED_RECOVERY),
+    ("bytes", Bytes), ("attempts", Directed(Neither, &Int)), ("answered", Int),
+    ("outcomes", REQUEST_OUTCOMES), ("found", Bool), ("value", Text), ("number", Double),
+    ("count", Int), ("server", SERVER), ("cost", LOAD_COST), ("watchers", LOAD_WATCHED_RECOVERY),
 ]);
 const APPLY: Kind = Group(&[
-    ("objects", Int), ("bytes", Bytes), ("took", Duration), ("ready", HISTORY_RECOVERY),
-    ("server", SERVER), ("cost", LOAD_COST), ("watchers", LOAD_WATCHED_RECOVERY),
+    ("objects", Directed(Neither, &Int)), ("bytes", Bytes), ("took", Duration),
+    ("ready", HISTORY_RECOVERY), ("server", SERVER), ("cost", LOAD_COST),
+    ("watchers", LOAD_WATCHED_RECOVERY),
 ]);
 const ACCESS_PLANTED: Kind = Group(&[
-    ("expected", Int), ("found", Int),
+    ("expected", Directed(Neither, &Int)), ("found", Int),
 ]);
 const ACCESS: Kind = Group(&[
-    ("requests", Int), ("allowed", Int), ("denied", Int), ("undecided", Int), ("leaks", Int),
-    ("leaking", Int), ("proven", Int), ("proof", Text), ("disclosed", Int), ("workloads", Int),
-    ("existence", Int), ("refused", Int), ("reviews", Int), ("disagreements", Int),
-    ("unavailable", Int), ("planted", ACCESS_PLANTED), ("surplus", Int),
+    ("requests", Int), ("allowed", Int), ("denied", Int), ("undecided", Int),
+    ("leaks", Directed(Lower, &Int)), ("leaking", Directed(Lower, &Int)), ("proven", Int),
+    ("proof", Text), ("disclosed", Directed(Lower, &Int)), ("workloads", Int), ("existence", Int),
+    ("refused", Int), ("reviews", Int), ("disagreements", Int),
+    ("unavailable", Directed(Lower, &Int)), ("planted", ACCESS_PLANTED), ("surplus", Int),
 ]);
 const AUDIT: Kind = Group(&[
-    ("cpu", Duration), ("memory", Bytes), ("requests", Int), ("perMinute", Double), ("reads", Int),
-    ("writes", Int), ("renewals", Int), ("unchanged", Int), ("most", Text),
-    ("changesPerMinute", Double), ("mostChanged", Text), ("conflicts", Int), ("throttled", Int),
-    ("denied", Int), ("unrestricted", Bool), ("unusedPermissions", Int), ("unused", Text),
-    ("roleWorks", Bool), ("roleLacks", Int), ("untested", Text),
+    ("cpu", Duration), ("memory", Directed(Lower, &Bytes)), ("requests", Int),
+    ("perMinute", Directed(Lower, &Double)), ("reads", Int), ("writes", Int), ("renewals", Int),
+    ("unchanged", Int), ("most", Text), ("changesPerMinute", Directed(Lower, &Double)),
+    ("mostChanged", Text), ("conflicts", Directed(Lower, &Int)),
+    ("throttled", Directed(Lower, &Int)), ("denied", Int), ("unrestricted", Bool),
+    ("unusedPermissions", Directed(Lower, &Int)), ("unused", Text), ("roleWorks", Bool),
+    ("roleLacks", Int), ("untested", Text),
 ]);
 const BOUNDARY_ACCEPTED: Kind = Group(&[
-    ("filler", Bytes), ("body", Bytes), ("found", Bool), ("count", Int),
+    ("filler", Directed(Higher, &Bytes)), ("body", Directed(Higher, &Bytes)), ("found", Bool),
+    ("count", Directed(Higher, &Int)),
 ]);
 const BOUNDARY_REFUSED: Kind = Group(&[
-    ("filler", Bytes), ("body", Bytes), ("status", Int), ("class", Text), ("by", Text),
-    ("says", Text),
+    ("filler", Directed(Higher, &Bytes)), ("body", Directed(Higher, &Bytes)), ("status", Int),
+    ("class", Text), ("by", Text), ("says", Text),
 ]);
 const BOUNDARY_LAYERS: Kind = Group(&[
-    ("etcd", Bytes), ("etcdClient", Bytes), ("apiserver", Bytes), ("validation", Bytes),
-    ("webhook", Bytes), ("gateway", Bytes), ("nobody", Bytes), ("other", Bytes),
+    ("etcd", Directed(Higher, &Bytes)), ("etcdClient", Directed(Higher, &Bytes)),
+    ("apiserver", Directed(Higher, &Bytes)), ("validation", Directed(Higher, &Bytes)),
+    ("webhook", Directed(Higher, &Bytes)), ("gateway", Directed(Higher, &Bytes)),
+    ("nobody", Directed(Higher, &Bytes)), ("other", Directed(Higher, &Bytes)),
 ]);
 const BOUNDARY: Kind = Group(&[
     ("requests", Int), ("accepted", BOUNDARY_ACCEPTED), ("refused", BOUNDARY_REFUSED),
@@ -315,15 +350,19 @@ const CONTEND_WITH_WINDOW: Kind = Group(&[
     ("p50", Duration),
 ]);
 const CONTEND_WITH_MODEL: Kind = Group(&[
-    ("conflictRate", Share), ("difference", Double),
+    ("conflictRate", Directed(Lower, &Share)), ("difference", Double),
 ]);
 const CONTEND_WITH: Kind = Each(&[
-    ("writers", Int), ("acknowledged", Int), ("givenUp", Int), ("givenUpRate", Share),
-    ("indeterminate", Int), ("refused", Int), ("attempts", Int), ("conflicts", Int),
-    ("conflictRate", Share), ("attemptsPerSuccess", Double), ("goodput", Double), ("requests", Int),
-    ("wastedRequests", Int), ("bytes", Bytes), ("wastedBytes", Bytes), ("lost", Int),
-    ("lostAtMost", Int), ("lostRate", Share), ("invented", Int), ("generations", Int),
-    ("unchanged", Int), ("latency", CONTEND_WITH_LATENCY), ("window", CONTEND_WITH_WINDOW),
+    ("writers", Int), ("acknowledged", Directed(Higher, &Int)), ("givenUp", Directed(Lower, &Int)),
+    ("givenUpRate", Directed(Lower, &Share)), ("indeterminate", Directed(Lower, &Int)),
+    ("refused", Int), ("attempts", Directed(Neither, &Int)), ("conflicts", Directed(Lower, &Int)),
+    ("conflictRate", Directed(Lower, &Share)), ("attemptsPerSuccess", Directed(Lower, &Double)),
+    ("goodput", Directed(Higher, &Double)), ("requests", Int),
+    ("wastedRequests", Directed(Lower, &Int)), ("bytes", Bytes),
+    ("wastedBytes", Directed(Lower, &Bytes)), ("lost", Directed(Lower, &Int)),
+    ("lostAtMost", Directed(Lower, &Int)), ("lostRate", Directed(Lower, &Share)),
+    ("invented", Directed(Lower, &Int)), ("generations", Int), ("unchanged", Int),
+    ("latency", CONTEND_WITH_LATENCY), ("window", CONTEND_WITH_WINDOW),
     ("model", CONTEND_WITH_MODEL),
 ]);
 const CONTEND_CURVE: Kind = Group(&[
@@ -333,19 +372,21 @@ const CONTEND_MODEL: Kind = Group(&[
     ("largestError", Share),
 ]);
 const CONTEND: Kind = Group(&[
-    ("acknowledged", Int), ("conflicts", Int), ("indeterminate", Int), ("refused", Int),
-    ("lost", Int), ("invented", Int), ("with", CONTEND_WITH), ("curve", CONTEND_CURVE),
+    ("acknowledged", Directed(Higher, &Int)), ("conflicts", Directed(Lower, &Int)),
+    ("indeterminate", Directed(Lower, &Int)), ("refused", Int), ("lost", Directed(Lower, &Int)),
+    ("invented", Directed(Lower, &Int)), ("with", CONTEND_WITH), ("curve", CONTEND_CURVE),
     ("model", CONTEND_MODEL),
 ]);
 const COPY: Kind = Group(&[
-    ("copied", Int), ("bytes", Bytes), ("took", Duration),
+    ("copied", Directed(Neither, &Int)), ("bytes", Bytes), ("took", Duration),
 ]);
 const DISTURB: Kind = Group(&[
-    ("writes", Int), ("updated", Bool), ("undisturbedBugs", Int), ("varyingKinds", Int),
-    ("cases", Int), ("failed", Int), ("unrepaired", Int), ("undecided", Int), ("leftOut", Int),
+    ("writes", Int), ("updated", Bool), ("undisturbedBugs", Directed(Lower, &Int)),
+    ("varyingKinds", Int), ("cases", Int), ("failed", Directed(Lower, &Int)),
+    ("unrepaired", Directed(Lower, &Int)), ("undecided", Int), ("leftOut", Int),
 ]);
 const ETCD_BEFORE: Kind = Group(&[
-    ("size", Bytes), ("inUse", Bytes),
+    ("size", Directed(Lower, &Bytes)), ("inUse", Directed(Lower, &Bytes)),
 ]);
 const ETCD: Kind = Group(&[
     ("took", Duration), ("before", ETCD_BEFORE), ("after", ETCD_BEFORE), ("revision", Int),
@@ -363,14 +404,15 @@ const SCANFILES: Kind = Group(&[
 ]);
 const SQL: Kind = Group(&[
     ("ok", Bool), ("state", Text), ("rows", Int), ("took", Duration), ("value", Text),
-    ("number", Double), ("repeated", Int),
+    ("number", Double), ("repeated", Directed(Higher, &Int)),
 ]);
 const TRANSFER: Kind = Group(&[
-    ("clients", Int), ("transfers", Int), ("interrupted", Int), ("halfDone", Int), ("broken", Int),
-    ("vanished", Int), ("appeared", Int),
+    ("clients", Directed(Neither, &Int)), ("transfers", Directed(Higher, &Int)),
+    ("interrupted", Int), ("halfDone", Directed(Lower, &Int)), ("broken", Directed(Lower, &Int)),
+    ("vanished", Directed(Lower, &Int)), ("appeared", Directed(Lower, &Int)),
 ]);
 const WAIT: Kind = Group(&[
-    ("missing", Int),
+    ("missing", Directed(Lower, &Int)),
 ]);
 const OF_PROBE: Kind = Group(&[
     ("ops", LOAD_OPS), ("rate", LOAD_RATE), ("response", LOAD_RESPONSE), ("service", LOAD_RESPONSE),

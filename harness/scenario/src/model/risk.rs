@@ -36,7 +36,7 @@ pub struct Headline {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "HeadlineUnit")]
     pub unit: Option<HeadlineUnit>,
-    /// Which direction `kab compare` counts as better [default: from the measurement, if kab knows it].
+    /// Which direction `kab compare` counts as better [default: from the measurement, or else a guess with a warning].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Better")]
     pub better: Option<Better>,

@@ -6,6 +6,7 @@ use kab_evidence::results::LoadResults;
 
 use crate::claims::cut_short;
 use crate::measure::measurements::CellMeasurements;
+use crate::measure::step_results::UnreadableStep;
 use crate::measure::step_setup::is_closed_loop;
 use crate::values::value::grouped;
 
@@ -53,6 +54,9 @@ pub(crate) fn caveats(record: &RunRecord, cells: &[CellMeasurements]) -> Vec<Str
             }
         }
         caveats.extend(cut_short::note(cell));
+        for UnreadableStep { step, why, .. } in &measured.unreadable {
+            caveats.push(format!("Step {step} of {} has no result: {why}.", cell.id));
+        }
         for step in &measured.steps {
             if let Some(ops) = step.ops.as_ref().filter(|ops| ops.unchanged > 0) {
                 caveats.push(format!(

@@ -4,15 +4,18 @@
 //! decided only if the measurements are valid, all preconditions are true, and exactly one
 //! condition is true. Otherwise it is inconclusive.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kab_evidence::record::{CellRecord, Verdict, VerdictRecord};
 use kab_evidence::results::SubscribeResults;
 use kab_scenario::model::{Claim, Expectation, remedy_of};
 
+use crate::claims::blind_spot::{BlindSpot, Withdraws};
 use crate::claims::loss::is_loss;
 use crate::claims::run_length::times_until_decided;
 use crate::claims::wording::phrase_among;
+use crate::findings::tone::Tone;
 use crate::measure::measurements::CellMeasurements;
 use crate::measure::query::expression::{BadExpression, Expression, Truth};
 use crate::measure::query::interval_end::IntervalEnd;
@@ -22,7 +25,7 @@ use crate::values::axes::{Axes, sentence};
 use crate::values::value::Nanos;
 
 /// Placeholder for a measurement without a value.
-pub(super) const NO_DATA: &str = "no data";
+const NO_DATA: &str = "no data";
 const NEITHER: &str = "The measurements neither confirm nor refute the claim";
 const BUSY_HOST: &str = "Other programs or virtual machines used the processors during the \
                          measurement: repeat the run while they use less.";
@@ -51,6 +54,12 @@ impl CompiledClaim {
         let all = self.needs.iter().chain([&self.confirmed, &self.refuted]);
         all.flat_map(|expression| expression.reads()).map(String::as_str).collect()
     }
+}
+
+/// Returns the paths of the measurements that `claim` reads, also in its preconditions.
+pub(super) fn paths_read(claim: &Claim) -> Vec<String> {
+    let Ok(compiled) = CompiledClaim::new(claim) else { return Vec::new() };
+    compiled.reads().into_iter().map(str::to_owned).collect()
 }
 
 /// A verdict with its reason in two lengths; see the fields of [`VerdictRecord`].
@@ -98,7 +107,10 @@ pub(crate) fn evaluate_at(
             let shown = ShownNumber::new(claim, axes, cell);
             let decide = |paths: &Paths| decide(&compiled, &shown, cell, paths, problems);
             let decision = despite_clocks(decide, &compiled, cell, paths);
-            (decision, measurements(&compiled, paths))
+            let tone = Tone::of(claim, decision.verdict);
+            let doubt =
+                doubt_from_blind_spots(decide, decision.verdict, tone, &compiled, cell, paths);
+            (doubt.unwrap_or(decision), measurements(&compiled, paths))
         }
     };
     let is_loss = |path: &String| paths.get(path).is_some_and(|value| is_loss(path, &value));
@@ -241,6 +253,48 @@ fn despite_clocks(
          kab closer to the cluster."
     );
     Decision::inconclusive(cause.clone(), format!("{cause} {}", values([&claim.confirmed], paths)))
+}
+
+/// Returns an inconclusive decision if `verdict` rests on what a step could not see.
+fn doubt_from_blind_spots(
+    decide: impl Fn(&Paths) -> Decision,
+    verdict: Verdict,
+    tone: Tone,
+    claim: &CompiledClaim,
+    cell: &CellMeasurements,
+    paths: &Paths,
+) -> Option<Decision> {
+    if verdict == Verdict::Inconclusive {
+        return None;
+    }
+    let reads = claim.reads();
+    let mut worst = Cow::Borrowed(paths);
+    for path in claim.confirmed.reads().union(claim.refuted.reads()) {
+        let Some(spot) = BlindSpot::at(path, cell, paths) else { continue };
+        let step = path.split('.').next().unwrap_or_default();
+        let applies = match spot.withdraws {
+            Withdraws::AnyVerdict => true,
+            Withdraws::GoodNews => tone == Tone::Good,
+            Withdraws::GoodNewsFromOneStep => {
+                let is_of_step = |other: &String| other.split('.').next() == Some(step);
+                tone == Tone::Good && claim.confirmed.reads().iter().all(is_of_step)
+            }
+        };
+        if !applies || reads.iter().any(|other| spot.is_shown_by(step, other)) {
+            continue;
+        }
+        worst.to_mut().set(path, spot.worst);
+        if decide(&worst).verdict != verdict {
+            let value = shown(path, paths);
+            let mut cause =
+                format!("{path} is {value}, but that does not decide the claim: {}.", spot.why);
+            if let Some(name) = spot.shown_by.first() {
+                cause += &format!(" If you expect that, put `{step}.{name}` into `needs`.");
+            }
+            return Some(Decision::inconclusive(cause.clone(), cause));
+        }
+    }
+    None
 }
 
 fn unmet_precondition(need: &Expression, cell: &CellMeasurements, paths: &Paths) -> Decision {

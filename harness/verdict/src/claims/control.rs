@@ -8,14 +8,16 @@ use kab_evidence::record::{CellRecord, Verdict, VerdictRecord};
 use kab_scenario::model::Claim;
 
 use crate::claims::cut_short::{reports_kills, shows_kills, steps_read};
+use crate::measure::query::path::Paths;
 
 /// Makes the verdicts of a system inconclusive if one of its control checks has an unexpected
 /// verdict. A control check without `expect` must be confirmed.
 pub(crate) fn apply_controls(
     verdicts: &mut [VerdictRecord],
     claims: &[Claim],
-    cells: &[CellRecord],
+    cells: &[(&CellRecord, &Paths)],
 ) {
+    let cell_of = |verdict: &VerdictRecord| cells.iter().find(|(cell, _)| cell.id == verdict.cell);
     let is_control = |verdict: &VerdictRecord| {
         claims.iter().any(|claim| claim.id == verdict.claim && claim.control)
     };
@@ -31,11 +33,15 @@ pub(crate) fn apply_controls(
         .iter_mut()
         .filter(|verdict| !is_control(verdict) && verdict.verdict != Verdict::Inconclusive)
     {
-        let is_about_kills =
-            claims.iter().any(|claim| claim.id == verdict.claim && reports_kills(claim, verdict));
+        let claim = claims.iter().find(|claim| claim.id == verdict.claim);
+        let is_about_kills = claim
+            .zip(cell_of(verdict))
+            .is_some_and(|(claim, (_, paths))| reports_kills(claim, verdict, paths));
         let of_system = failed.iter().filter(|control| control.system == verdict.system);
-        let (excused, others): (Vec<_>, Vec<_>) =
-            of_system.partition(|control| is_about_kills && follows_kill(control, cells));
+        let (excused, others): (Vec<_>, Vec<_>) = of_system.partition(|control| {
+            is_about_kills
+                && cell_of(control).is_some_and(|(cell, paths)| follows_kill(control, cell, paths))
+        });
         if let Some(control) = others.first() {
             withdraw(verdict, control);
         } else if let Some(control) = excused.first() {
@@ -51,11 +57,11 @@ pub(crate) fn apply_controls(
 
 /// Returns true if `control` measured something after the first kill in its cell. A check that counts the kills tests their
 /// cause, so they do not excuse it.
-fn follows_kill(control: &VerdictRecord, cells: &[CellRecord]) -> bool {
-    let Some(cell) = cells.iter().find(|cell| cell.id == control.cell) else { return false };
+fn follows_kill(control: &VerdictRecord, cell: &CellRecord, paths: &Paths) -> bool {
     let Some(&kill) = cell.memory_kills.first() else { return false };
-    !shows_kills(control)
-        && steps_read(cell, control).any(|step| step.is_none_or(|step| step.ended > Some(kill)))
+    !shows_kills(control, paths)
+        && steps_read(cell, control, paths)
+            .any(|step| step.is_none_or(|step| step.ended > Some(kill)))
 }
 
 fn withdraw(verdict: &mut VerdictRecord, control: &VerdictRecord) {
@@ -78,6 +84,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
+    use crate::values::value::Value;
 
     fn claim(id: &str, control: bool) -> Claim {
         serde_json::from_value(serde_json::json!({
@@ -130,23 +137,25 @@ mod tests {
                 { "name": "late", "verb": "load", "started": 11, "ended": 20 },
             ],
         });
-        let cells = [serde_json::from_value(cell).unwrap()];
+        let cell = serde_json::from_value(cell).unwrap();
         let claims = [claim("risk", false), claim("control", true)];
-        let refuted = |id, path: &str, value: &str| VerdictRecord {
-            measurements: [(path.to_owned(), value.to_owned())].into(),
+        let refuted = |id, path: &str| VerdictRecord {
+            measurements: [(path.to_owned(), String::new())].into(),
             ..verdict(id, "bare", Verdict::Refuted)
         };
         for (of_risk, value, of_control, counts) in [
-            ("server.memory.kills", "2", "late.ops.ok", true),
-            ("server.memory.kills", "2", "watch.openedWatchers", true),
-            ("server.memory.kills", "2", "early.ops.ok", false),
-            ("server.memory.kills", "2", "late.server.memory.kills", false),
-            ("early.server.memory.kills", "0", "late.ops.ok", false),
-            ("late.ops.failed", "2", "late.ops.ok", false),
+            ("server.memory.kills", 2, "late.ops.ok", true),
+            ("server.memory.kills", 2, "watch.openedWatchers", true),
+            ("server.memory.kills", 2, "early.ops.ok", false),
+            ("server.memory.kills", 2, "late.server.memory.kills", false),
+            ("early.server.memory.kills", 0, "late.ops.ok", false),
+            ("late.ops.failed", 2, "late.ops.ok", false),
         ] {
-            let mut verdicts =
-                [refuted("risk", of_risk, value), refuted("control", of_control, "1")];
-            apply_controls(&mut verdicts, &claims, &cells);
+            let mut verdicts = [refuted("risk", of_risk), refuted("control", of_control)];
+            let mut paths = Paths::default();
+            paths.set(of_risk, Value::Count(value));
+            paths.set(of_control, Value::Count(1));
+            apply_controls(&mut verdicts, &claims, &[(&cell, &paths)]);
             assert_eq!(verdicts[0].verdict == Verdict::Refuted, counts, "{of_risk}, {of_control}");
             assert!(verdicts[0].short_reason().contains("`control`"));
         }

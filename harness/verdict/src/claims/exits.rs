@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kab_evidence::event::{Event, EventKind};
+use kab_evidence::kinds::FaultKind;
 use kab_evidence::process::{APISERVER, kind_of};
 use kab_evidence::record::RunRecord;
 
@@ -59,15 +60,13 @@ fn exits<'e>(record: &RunRecord, index: usize, events: &'e [Event]) -> Vec<Exit<
             EventKind::OutOfMemory { name, .. } => {
                 outages.insert(Outage::OutOfMemory { server: name });
             }
-            EventKind::Fault { fault, .. } if fault == "full" => {
+            EventKind::Fault { fault: FaultKind::DiskFull, .. } => {
                 outages.insert(Outage::FullDisk);
             }
-            EventKind::Fault { fault, .. } if fault == "throttled" => {
+            EventKind::Fault { fault: FaultKind::DiskThrottled, .. } => {
                 outages.insert(Outage::SlowDisk);
             }
-            EventKind::Fault { fault, .. }
-                if fault == kab_scenario::renamed::recorded("healthy") =>
-            {
+            EventKind::Fault { fault: FaultKind::NodeHealthy, .. } => {
                 outages.remove(&Outage::SlowDisk);
             }
             EventKind::Ready { what } => {

@@ -1,9 +1,10 @@
 //! Stage 2: decides whether each claim is confirmed, refuted or inconclusive.
 //!
 //! [`validity`] and [`unfinished`] check that the measurements can be trusted. [`claim`] decides
-//! and explains. `control` then withdraws the verdicts of systems that failed a control check,
+//! and explains, unless a `blind_spot` of a step could change the verdict. `control` then withdraws the verdicts of systems that failed a control check,
 //! `saturation` those of a machine that was too small, and `cut_short` those of steps that could not run.
 
+mod blind_spot;
 pub(crate) mod caveats;
 mod cell_events;
 pub mod claim;
@@ -14,6 +15,7 @@ mod loss;
 pub(crate) mod resumed;
 mod run_length;
 pub(crate) mod saturation;
+pub(crate) mod speed;
 pub mod unfinished;
 pub mod validity;
 mod wording;

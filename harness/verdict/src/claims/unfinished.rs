@@ -8,7 +8,6 @@ use kab_scenario::plan;
 
 use crate::claims::claim::evaluate_at;
 use crate::claims::cut_short::has_all_steps;
-use crate::claims::validity::did_not_end;
 use crate::measure::measurements::CellMeasurements;
 use crate::measure::query::path::Paths;
 
@@ -49,26 +48,32 @@ pub(crate) fn finished(record: &RunRecord, plan: Option<&Plan>) -> Vec<bool> {
     cells.map(has_finished).collect()
 }
 
-/// Returns the verdict of a control check that had already failed when a later step failed the run.
+/// Returns the validity problems of a cell that only say that it stopped early.
+pub(crate) fn problems(record: &RunRecord, cell: &CellRecord, is_finished: bool) -> Vec<String> {
+    let stopped = if is_finished { None } else { why(record) };
+    let steps = cell.steps.iter().filter(|step| step.ended.is_none());
+    stopped
+        .into_iter()
+        .chain(steps.map(|step| format!("Step {} did not end.", step.name)))
+        .collect()
+}
+
+/// Returns the verdict of a control check that had already failed when a later step failed the run. Apart from that
+/// failure, the measurements of `cell` must be valid.
 pub(crate) fn failed_control(
     record: &RunRecord,
     cell: &CellRecord,
     measured: &CellMeasurements,
+    paths: &Paths,
     claim: &Claim,
 ) -> Option<VerdictRecord> {
     if !claim.control || !matches!(record.state, RunState::Failed { .. }) {
         return None;
     }
-    let of_failure: Vec<_> = cell.steps.iter().map(did_not_end).chain(why(record)).collect();
-    let problems = [&record.validity, &cell.validity]
-        .into_iter()
-        .flat_map(|validity| &validity.invalid_because);
-    let others: Vec<_> =
-        problems.filter(|problem| !of_failure.contains(problem)).cloned().collect();
-    let verdict = evaluate_at(claim, &cell.axes, measured, &Paths::of(measured), &others);
+    let verdict = evaluate_at(claim, &cell.axes, measured, paths, &[]);
     let has_failed = ![Verdict::Inconclusive, verdict.expected.unwrap_or(Verdict::Confirmed)]
         .contains(&verdict.verdict);
-    (has_failed && has_all_steps(cell, &verdict)).then_some(verdict)
+    (has_failed && has_all_steps(cell, &verdict, paths)).then_some(verdict)
 }
 
 /// Returns a note on how many cells of a stopped run are complete.

@@ -4,11 +4,13 @@
 
 use kab_evidence::event::{Event, EventKind};
 use kab_evidence::folder::CellFolder;
+use kab_evidence::kinds::{FaultKind, StepVerb};
 use kab_evidence::record::{CellRecord, RunRecord, StepRecord, Validity};
 use kab_evidence::results::LoadResults;
 use kab_scenario::model::Claim;
 
 use crate::claims::cell_events::events_of_cell;
+use crate::claims::claim::paths_read;
 use crate::claims::exits::exit_problem;
 pub use crate::claims::exits::{crashes, died};
 use crate::claims::{cut_short, unfinished};
@@ -56,7 +58,8 @@ pub fn run_problems(record: &RunRecord, events: &[Event]) -> Vec<String> {
     problems
 }
 
-/// Returns the problems that invalidate cell `index` of `record`, apart from its [`crashes`].
+/// Returns the problems that invalidate cell `index` of `record`, apart from its [`crashes`], and from the steps
+/// that did not end.
 pub fn cell_problems(
     record: &RunRecord,
     index: usize,
@@ -82,7 +85,7 @@ pub fn cell_problems(
     // A process that the scenario killed may leave an incomplete last line.
     let killed: Vec<String> = events_of_cell(record, index, events)
         .filter_map(|event| match &event.what {
-            EventKind::Fault { fault, pid: Some(pid), .. } if fault == "kill" => {
+            EventKind::Fault { fault: FaultKind::Kill, pid: Some(pid), .. } => {
                 Some(format!("-{pid}.jsonl"))
             }
             _ => None,
@@ -131,23 +134,17 @@ pub fn missing_evidence(folder: &CellFolder, cell: &CellRecord) -> Vec<String> {
         .collect()
 }
 
-pub(super) fn did_not_end(step: &StepRecord) -> String {
-    format!("Step {} did not end.", step.name)
-}
-
 fn step_problems(step: &StepRecord, measured: Option<&StepMeasurements>) -> Vec<String> {
     let name = &step.name;
     let load = step.results_of::<LoadResults>().unwrap_or_default();
     let mut problems = Vec::new();
-    if step.ended.is_none() {
-        problems.push(did_not_end(step));
-    } else if step.verb == "load" && load.scheduled.is_none() {
+    if step.verb == StepVerb::Load && step.ended.is_some() && load.scheduled.is_none() {
         problems.push(format!(
             "Step {name} did not record how many operations it scheduled, so the operation log may \
              be incomplete."
         ));
     }
-    if step.verb == "subscribe" && step.ended.is_some() && subscribers_of(step).is_none() {
+    if step.verb == StepVerb::Subscribe && step.ended.is_some() && subscribers_of(step).is_none() {
         problems.push(format!("Step {name} did not record how many subscribers it started."));
     }
     for worker in load.lost_workers {
@@ -169,7 +166,7 @@ fn step_problems(step: &StepRecord, measured: Option<&StepMeasurements>) -> Vec<
     }
     if let Some(capacity) = &measured.capacity {
         problems.extend(capacity.disagreements.iter().cloned());
-    } else if step.verb == "search" && step.ended.is_some() {
+    } else if step.verb == StepVerb::Search && step.ended.is_some() {
         problems.push(format!("Step {name} did not record its result."));
     }
     if let Some(ops) = &measured.ops {
@@ -189,7 +186,7 @@ fn step_problems(step: &StepRecord, measured: Option<&StepMeasurements>) -> Vec<
         ));
     }
     let late = measured.lateness.p99.or(measured.lateness.max).unwrap_or_default();
-    if step.verb == "load" && late > MAX_SEND_DELAY {
+    if step.verb == StepVerb::Load && late > MAX_SEND_DELAY {
         problems.push(format!(
             "The load generator of step {name} had a send delay of {late} (limit {MAX_SEND_DELAY}), \
              {LATE_LOAD}"
@@ -202,18 +199,15 @@ fn step_problems(step: &StepRecord, measured: Option<&StepMeasurements>) -> Vec<
 /// A scenario whose `claims` read that count of the step has meant it.
 pub fn idle_writes(measured: &CellMeasurements, claims: &[Claim]) -> Vec<String> {
     let is_read = |step: &str| {
-        let expressions = claims
-            .iter()
-            .flat_map(|claim| claim.needs.iter().chain([&claim.confirmed, &claim.refuted]));
-        let mut paths =
-            expressions.flat_map(|text| text.split(|c: char| !c.is_alphanumeric() && c != '.'));
+        let mut paths = claims.iter().flat_map(paths_read);
         paths.any(|path| path.split('.').next() == Some(step) && path.ends_with(".unchanged"))
     };
     let problem = |step: &StepMeasurements| {
         let updates = step.kinds.iter().filter(|of| of.kind.has_payload()).map(|of| of.ops.ok);
-        let ops = step.ops.as_ref().filter(|_| !is_read(&step.name))?;
+        let ops = step.ops.as_ref()?;
         let writes = if step.kinds.is_empty() { ops.ok } else { updates.sum() };
-        (ops.unchanged as f64 > MAX_UNCHANGED_SHARE * writes as f64).then(|| {
+        let is_idle = ops.unchanged as f64 > MAX_UNCHANGED_SHARE * writes as f64;
+        (is_idle && !is_read(&step.name)).then(|| {
             format!(
                 "In step {}, {} of {} changed nothing, so etcd stored nothing and no watcher got an event. Put a \
                  placeholder such as `{{op}}` into the template.",

@@ -112,7 +112,12 @@ fn events(account: &EventCounts, groups: &[WatchedGroup], name: &str) -> Option<
     first.sort_by_key(|loss| loss.revision);
     first.dedup();
     first.truncate(MAX_EXAMPLES);
-    Some(format!("{} {what}{}", count_of(count, account.expected, "event"), listed(&first)))
+    let text = format!("{} {what}{}", count_of(count, account.expected, "event"), listed(&first));
+    Some(match (name, account.describe_unchecked()) {
+        ("lost", Some(unchecked)) if count == 0 => format!("{text}, but {unchecked}"),
+        ("lost", Some(unchecked)) => format!("{text}, and another {unchecked}"),
+        _ => text,
+    })
 }
 
 fn delivery(step: &StepMeasurements, name: &str) -> Option<String> {

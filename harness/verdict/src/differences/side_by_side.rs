@@ -10,6 +10,7 @@
 use std::collections::BTreeMap;
 
 use kab_evidence::folder::RunFolder;
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::{CellRecord, RunRecord};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -20,7 +21,7 @@ use crate::measure::measurements::CellMeasurements;
 use crate::measure::query::path::Paths;
 use crate::values::value::Value;
 
-const COMPARED_VERBS: [&str; 2] = ["load", "search"];
+const COMPARED_VERBS: [StepVerb; 2] = [StepVerb::Load, StepVerb::Search];
 
 /// The latencies and statistics that are tested for differences.
 const LATENCIES: [&str; 2] = ["response", "delivery.lag"];
@@ -127,7 +128,7 @@ fn steps(
 ) -> Vec<SideBySide> {
     let mut names: Vec<&str> = Vec::new();
     for step in group.iter().flat_map(|(_, measured)| &measured.steps) {
-        if COMPARED_VERBS.contains(&step.verb.as_str()) && !names.contains(&step.name.as_str()) {
+        if COMPARED_VERBS.contains(&step.verb) && !names.contains(&step.name.as_str()) {
             names.push(&step.name);
         }
     }

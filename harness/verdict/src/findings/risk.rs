@@ -16,6 +16,7 @@ use crate::findings::experiment::{Experiment, Observation, experiment};
 use crate::findings::extent::extent;
 use crate::findings::tone::{Tone, truth};
 use crate::measure::measurements::CellMeasurements;
+use crate::measure::query::expression::Expression;
 use crate::measure::query::number::{Number, limit, search_of};
 use crate::measure::query::path::Paths;
 use crate::values::axes::{Axes, axes};
@@ -364,8 +365,8 @@ impl<'a> EvaluatedRun<'a> {
             };
             measure::number(program.expression(), &at).filter(|amount| amount.is_finite())
         };
-        let is_searched =
-            ["capacity.passed", "capacity.held"].iter().any(|name| scale.measured.contains(name));
+        let is_searched = Expression::compile(&scale.measured)
+            .is_ok_and(|scale| scale.reads().iter().any(|path| search_of(path).is_some()));
         match tone {
             Tone::Neutral => (None, None),
             _ if is_searched => (amount("passed"), amount("failed")),

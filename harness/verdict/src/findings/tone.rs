@@ -40,7 +40,7 @@ impl Tone {
 
     /// Like [`Self::of`], but for CI, where a claim without `problem` is an assertion that should
     /// be confirmed.
-    pub(crate) fn as_assertion(claim: &Claim, verdict: Verdict) -> Self {
+    pub fn as_assertion(claim: &Claim, verdict: Verdict) -> Self {
         Self::with_default(claim, verdict, ProblemIf::Refuted)
     }
 

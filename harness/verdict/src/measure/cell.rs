@@ -1,16 +1,16 @@
 //! Reads the evidence of one matrix cell, and assembles its [`CellMeasurements`] step by step.
 
-use kab_evidence::attempt::Class;
 use kab_evidence::clock::Mono;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::join::{Joined, StoredOps, Trace, read_store};
 use kab_evidence::jsonl::JsonlError;
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::{CellRecord, StepRecord};
 use kab_evidence::results::{ApplyResults, LoadResults};
 use kab_scenario::model::System;
 
 use crate::measure::measurements::{
-    Capacity, CellMeasurements, JoinCounts, Metered, Notifications, PROBE, StepMeasurements,
+    Capacity, CellMeasurements, JoinCounts, Metered, Notifications, StepMeasurements,
 };
 use crate::measure::operations::apiserver_time::apiserver_time;
 use crate::measure::operations::{delivery, kinds, outcome, stored};
@@ -30,7 +30,8 @@ use crate::measure::{history, marks, requests, watch};
 use crate::values::value::to_count;
 
 /// Verbs whose steps write to the operation log.
-const LOGGED_VERBS: [&str; 4] = ["seed", "load", "search", PROBE];
+const LOGGED_VERBS: [StepVerb; 4] =
+    [StepVerb::Seed, StepVerb::Load, StepVerb::Search, StepVerb::Probe];
 
 impl CellMeasurements {
     /// Reads the evidence of `cell` in `folder`, and measures it.
@@ -45,6 +46,7 @@ impl CellMeasurements {
         let (attempts, attempts_truncated) =
             requests::read(&folder.attempts_path(), &mut measured.marks)?;
         measured.attempts = attempts;
+        measured.attempts.extend(requests::without_items(cell));
         measured.add_servers(cell, &series);
         measured.add_memory(cell, &series);
         measured.watch = watch::read(folder, &joined, &cell.steps, cell.clock_error())?;
@@ -77,14 +79,14 @@ impl CellMeasurements {
         let mut measured = Self::from_record(cell);
         let cell = &capacity::with_probes(cell);
         // Every step that sends operations, and any that appears only in the operation log.
-        let sends = |step: &&StepRecord| LOGGED_VERBS.contains(&step.verb.as_str());
+        let sends = |step: &&StepRecord| LOGGED_VERBS.contains(&step.verb);
         let of_record = cell.steps.iter().filter(sends).map(|step| step.name.as_str());
         let mut names: Vec<&str> = of_record.collect();
         let known: Vec<&str> = joined.steps.iter().map(String::as_str).collect();
         names.extend(known.iter().filter(|name| !cell.steps.iter().any(|s| s.name == **name)));
         let steps = names.into_iter().map(|name| measure_step(cell, name, joined, store));
         measured.steps = steps.collect();
-        for step in cell.steps.iter().filter(|step| step.verb == "search") {
+        for step in cell.steps.iter().filter(|step| step.verb == StepVerb::Search) {
             let capacity = Capacity::of(step, &measured.steps);
             let found = measured.steps.iter_mut().find(|measured| measured.name == step.name);
             if let Some(found) = found {
@@ -156,10 +158,10 @@ impl CellMeasurements {
     /// Returns server metrics and resource use of a step that sends requests without an operation
     /// log.
     fn metered(&self, record: &StepRecord, series: &SeriesStore) -> Option<Metered> {
-        let ok = match record.verb.as_str() {
-            "attempt" => {
+        let ok = match record.verb {
+            StepVerb::Request => {
                 let of = self.attempts.iter().find(|attempt| attempt.step == record.name)?;
-                of.outcomes.get(Class::Applied.name()).copied().unwrap_or(0)
+                of.succeeded()
             }
             _ => record.results_of::<ApplyResults>()?.objects?,
         };
@@ -187,7 +189,7 @@ fn measure_step(
 ) -> StepMeasurements {
     let step = cell.steps.iter().find(|step| step.name == name);
     let index = joined.steps.iter().position(|known| known == name);
-    let counted_from = step.filter(|step| step.verb == PROBE).map(|step| step.started);
+    let counted_from = step.filter(|step| step.verb == StepVerb::Probe).map(|step| step.started);
     let of_step = |trace: &&Trace| {
         Some(usize::from(trace.step)) == index && Some(trace.intended) >= counted_from
     };
@@ -197,7 +199,7 @@ fn measure_step(
     let is_own_kind = resource.is_none();
     let subscribers = if is_own_kind { subscribers_before(cell, name) } else { 0 };
 
-    let scheduled = step.is_some_and(|step| ["load", PROBE].contains(&step.verb.as_str()));
+    let scheduled = step.is_some_and(|step| matches!(step.verb, StepVerb::Load | StepVerb::Probe));
     let found = store.and_then(|store| stored::found_by_check(cell, name, store));
     // Assume that an unknown system has a webhook.
     let has_webhook = System::from_name(&cell.system).is_none_or(System::has_webhook);

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use kab_evidence::capacity::CapacityRecord;
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::measure::Measure;
 use kab_evidence::record::{CellRecord, Pressure};
 use kab_evidence::results::Media;
@@ -27,13 +28,10 @@ use crate::measure::operations::waterfall::Waterfall;
 use crate::measure::requests::RequestSummary;
 use crate::measure::resources::Cost;
 use crate::measure::server::{OverTime, Servers};
-use crate::measure::step_results::{self, RecordedResults};
+use crate::measure::step_results::{self, RecordedResults, UnreadableStep};
 use crate::measure::watch::{Watch, Watched};
 use crate::values::distribution::{NO_INTERVALS, Summary};
 use crate::values::value::Nanos;
-
-/// The verb given to a probe of a search, which is measured like a step. Its warm-up is excluded.
-pub const PROBE: &str = "probe";
 
 /// Everything measured in one cell.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -66,6 +64,9 @@ pub struct CellMeasurements {
     /// Results that steps recorded themselves, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub found: Vec<RecordedResults>,
+    /// The steps that could not read what they should observe.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreadable: Vec<UnreadableStep>,
     /// Work of the servers, and resources used by the system, in steps that send
     /// requests without an operation log.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -142,8 +143,8 @@ pub struct StepMeasurements {
     #[schemars(transform = Measure::Hidden)]
     pub name: String,
     /// Its verb.
-    #[schemars(transform = Measure::Hidden)]
-    pub verb: String,
+    #[schemars(with = "String", transform = Measure::Hidden)]
+    pub verb: StepVerb,
     /// Operations by outcome.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ops: Option<Ops>,
@@ -184,6 +185,7 @@ pub struct StepMeasurements {
     pub watched: Option<Watched>,
     /// Share of the writes whose spans were found.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Higher)]
     pub coverage: Option<Coverage>,
     /// Comparison of the operation log with the store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -239,9 +241,11 @@ pub struct Capacity {
 #[serde(rename_all = "camelCase")]
 pub struct Deletes {
     /// Expected notifications: acknowledged deletes x subscribers.
+    #[schemars(transform = Measure::Total)]
     pub expected: u64,
     /// Of these, received: after the delete was sent, with the object's UID, and not caused by an
     /// earlier write.
+    #[schemars(transform = Measure::Higher)]
     pub announced: u64,
     /// The first deletes that a subscriber did not receive.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -267,6 +271,7 @@ impl CellMeasurements {
             system: cell.system.clone(),
             pressure: cell.pressure.clone(),
             found: step_results::read(cell),
+            unreadable: step_results::unreadable(cell),
             clock_error: cell.clock_error().map(|error| Nanos::from_seconds(error.as_secs_f64())),
             ..Self::default()
         }
@@ -279,9 +284,14 @@ impl CellMeasurements {
         steps.chain(metered).for_each(Cost::clear_written_bytes);
     }
 
-    /// Explains that `path` has no value because revisions went back, or a history is undecided.
+    /// Explains that `path` has no value because a step could not read, revisions went back, or a history is undecided.
     /// Returns `None` for any other cause.
     pub fn why_unchecked(&self, path: &str) -> Option<String> {
+        if let Some(UnreadableStep { step, why, .. }) =
+            self.unreadable.iter().rfind(|unreadable| unreadable.hides(path))
+        {
+            return Some(format!("Step {step} could not read, so {path} is not known: {why}"));
+        }
         let (root, _) = path.split_once('.')?;
         if let Some(history) = self.histories.iter().find(|history| history.step == root) {
             return Some(format!("{path} is not known: {}", history.limitation?.reason()));

@@ -7,7 +7,7 @@ use std::path::Path;
 use kab_evidence::attempt::{AttemptRecord, Class, Selected};
 use kab_evidence::jsonl::{self, JsonlError};
 use kab_evidence::measure::Measure;
-use kab_evidence::record::StepRecord;
+use kab_evidence::record::{CellRecord, StepRecord};
 use kab_evidence::results::RequestResults;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,7 @@ use crate::values::distribution::{Summary, summarise};
 use crate::values::value::Nanos;
 
 /// Result of one `request` step. Fields describe its last request, unless stated otherwise.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(rename = "Attempted")]
 pub struct RequestSummary {
@@ -37,9 +37,11 @@ pub struct RequestSummary {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<u16>,
     /// The outcome that the status stands for.
-    pub class: Class,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub class: Option<Class>,
     /// From sending until the response was read, or the deadline passed.
-    pub took: Nanos,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub took: Option<Nanos>,
     /// The same for all requests, with or without a response; from the scheduled start,
     /// if there was a schedule.
     #[serde(default)]
@@ -60,11 +62,27 @@ pub struct RequestSummary {
     #[schemars(transform = Measure::Hidden)]
     pub excerpt: String,
     /// How many requests there were.
+    #[schemars(transform = Measure::Total)]
     pub attempts: u64,
     /// Number of requests with a response.
     pub answered: u64,
     /// Number of requests by outcome.
     pub outcomes: BTreeMap<String, u64>,
+}
+
+impl RequestSummary {
+    pub(crate) fn succeeded(&self) -> u64 {
+        self.count(Class::Applied)
+    }
+
+    /// Counts the requests that reached no server, or whose outcome is unknown.
+    pub(crate) fn without_result(&self) -> u64 {
+        self.attempts.saturating_sub(self.answered).max(self.count(Class::Indeterminate))
+    }
+
+    pub fn count(&self, class: Class) -> u64 {
+        self.outcomes.get(class.name()).copied().unwrap_or(0)
+    }
 }
 
 /// Summarises the requests in the file `path` by step, and adds them to `marks`. The flag is true if
@@ -105,6 +123,15 @@ pub(crate) fn read(
     Ok((summaries, lines.truncated))
 }
 
+/// Returns a summary for each step whose `itemsOf` was empty, so that the file has no line of it.
+pub(crate) fn without_items(cell: &CellRecord) -> impl Iterator<Item = RequestSummary> {
+    let sent_none = |step: &&StepRecord| {
+        step.results_of::<RequestResults>().is_some_and(|results| results.attempts == Some(0))
+    };
+    let steps = cell.steps.iter().filter(sent_none);
+    steps.map(|step| RequestSummary { step: step.name.clone(), ..RequestSummary::default() })
+}
+
 /// Adds the request `line` to the summary of the requests `before` it in the same step.
 fn accumulate(line: AttemptRecord, before: Option<RequestSummary>) -> RequestSummary {
     let number =
@@ -122,8 +149,8 @@ fn accumulate(line: AttemptRecord, before: Option<RequestSummary>) -> RequestSum
         method: line.method,
         path: line.path,
         status: line.status,
-        class: line.class,
-        took: Nanos(line.done.signed_since(line.sent)),
+        class: Some(line.class),
+        took: Some(Nanos(line.done.signed_since(line.sent))),
         response: Summary::default(),
         bytes: line.bytes_in,
         selected: line.selected,
@@ -204,7 +231,7 @@ mod tests {
         let a = &summaries[1];
         assert_eq!((a.status, a.attempts, a.answered), (Some(200), 2, 2));
         assert_eq!(a.outcomes, BTreeMap::from([("conflict".into(), 1), ("applied".into(), 1)]));
-        assert_eq!((a.took, &a.selected), (Nanos(20), &Some(Selected::Entries(3))));
+        assert_eq!((a.took, &a.selected), (Some(Nanos(20)), &Some(Selected::Entries(3))));
         assert_eq!((summaries[0].status, summaries[0].answered), (None, 0));
     }
 

@@ -37,21 +37,21 @@ pub struct Cost {
     pub cpu_per_op: Option<Nanos>,
     /// Mean number of CPU cores used by them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(transform = Measure::Cores)]
+    #[schemars(transform = Measure::Cores, transform = Measure::Lower)]
     pub cores: Option<f64>,
     /// Mean number of CPU cores used by them in the steps of the cell without requests
     /// to the system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(transform = Measure::Cores)]
+    #[schemars(transform = Measure::Cores, transform = Measure::Lower)]
     pub rest_cores: Option<f64>,
     /// Bytes that the servers wrote to disk: pages made dirty, so that a
     /// write of a byte counts as a page. None where the data are in memory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub written: Option<u64>,
     /// The same per acknowledged operation; none without any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub bytes_per_op: Option<u64>,
 }
 

@@ -2,8 +2,9 @@
 //! before it. That decides which spans and notifications to expect.
 
 use kab_evidence::clock::Mono;
-use kab_evidence::record::{CellRecord, StepRecord};
+use kab_evidence::record::{CellRecord, RunRecord, StepRecord};
 use kab_evidence::results::{LoadResults, SeedResults, SubscribeResults};
+use kab_scenario::measure::Declared;
 
 /// The results that `load` and `seed` steps have in common.
 #[derive(Default)]
@@ -70,6 +71,12 @@ pub(crate) fn awaited(cell: &CellRecord, name: &str) -> Vec<(u32, String)> {
 
 fn steps_before<'a>(cell: &'a CellRecord, name: &str) -> impl Iterator<Item = &'a StepRecord> {
     cell.steps.iter().take_while(move |step| step.name != name)
+}
+
+/// Returns the measurements that the steps of a run declare.
+pub(crate) fn declared(record: &RunRecord) -> Declared<'_> {
+    let steps = record.cells.iter().flat_map(|cell| &cell.steps);
+    Declared::new(steps.map(|step| (step.name.as_str(), step.verb.name())))
 }
 
 /// When the last step of `cell` ended; none if one did not.

@@ -45,6 +45,8 @@ pub struct Run {
     pub unknown: Vec<usize>,
     /// Changes that no write of the operation log made, by index.
     pub foreign: Vec<usize>,
+    /// Changes that remove their object, by index. Their responses have no revision.
+    pub deletes: Vec<usize>,
     /// What the step wrote, if not the system's own objects.
     pub resource: Option<&'static str>,
     /// The watched path, if not that of Todos.
@@ -130,7 +132,11 @@ impl Run {
             ops.append(OpRecord {
                 op,
                 step: "write".into(),
-                kind: if exists { OpKind::Patch } else { OpKind::Create },
+                kind: match exists {
+                    _ if self.deletes.contains(&n) => OpKind::Delete,
+                    true => OpKind::Patch,
+                    false => OpKind::Create,
+                },
                 key: self.is_spread.then(|| format!("todo-{n}")),
                 intended: at,
                 sent: Some(at),
@@ -143,6 +149,9 @@ impl Run {
                 bytes_in: 0,
                 detail: None,
             });
+            if self.deletes.contains(&n) {
+                continue;
+            }
             spans.append(Span::Gateway {
                 op: Some(op),
                 start: at,
@@ -160,7 +169,9 @@ impl Run {
     }
 
     fn write(&self, log: &mut WatchLog, w: u32, n: usize, item: &Item) {
-        let at = Mono::from_nanos(10_000_000 + n as u64);
+        // Time decides which deletes a watcher must receive, so its first request precedes them.
+        let is_early = n == 0 && matches!(item, Ask(_)) && !self.deletes.is_empty();
+        let at = Mono::from_nanos(if is_early { 1 } else { 10_000_000 + n as u64 });
         let describe = |log: &mut WatchLog, i: usize, kind| {
             let change = &self.history[i];
             let op = (!self.foreign.contains(&i)).then(|| op(i));
@@ -172,7 +183,9 @@ impl Run {
                 log.line(WatchLine::Opened { w, at });
             }
             Event(i) => {
-                let e = describe(log, *i, WatchKind::Added);
+                let kind =
+                    if self.deletes.contains(i) { WatchKind::Deleted } else { WatchKind::Added };
+                let e = describe(log, *i, kind);
                 let at = scheduled_at(*i).plus(std::time::Duration::from_nanos(LATENCY));
                 log.got(w, at.minus(self.behind), e);
             }

@@ -5,6 +5,7 @@
 //! reproduce. "This kab" is the build of kab that writes the record.
 
 mod merge;
+mod outcome;
 mod resumption;
 mod worker_pod;
 
@@ -18,8 +19,10 @@ use serde::{Deserialize, Serialize};
 use crate::calibration::Calibration;
 use crate::clock::{ClockAnchor, Mono};
 use crate::host::HostRecord;
+use crate::kinds::StepVerb;
 use crate::results::{StepResults, VerbResults};
 
+pub use outcome::StepOutcome;
 pub use resumption::{Resumption, SetAside};
 pub use worker_pod::WorkerPodRecord;
 
@@ -285,7 +288,8 @@ pub struct StepRecord {
     /// Its name in the scenario.
     pub name: String,
     /// Its verb.
-    pub verb: String,
+    #[schemars(with = "String")]
+    pub verb: StepVerb,
     /// When it began.
     pub started: Mono,
     /// When it ended; none if it did not.
@@ -301,7 +305,7 @@ pub struct StepRecord {
 impl StepRecord {
     /// Returns the step's results, or `None` if `T` belongs to another verb.
     pub fn results_of<T: VerbResults>(&self) -> Option<T> {
-        T::VERBS.contains(&self.verb.as_str()).then(|| self.results.parse())
+        T::VERBS.contains(&self.verb).then(|| self.results.parse())
     }
 }
 

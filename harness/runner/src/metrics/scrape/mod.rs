@@ -24,7 +24,7 @@ use tokio::time::MissedTickBehavior;
 
 use page::{Changes, Filter, Page};
 pub use source::Source;
-use table::{APISERVER, ETCD};
+use table::{APISERVER, ETCD, ETCD_DISK};
 
 const PERIOD: Duration = Duration::from_secs(2);
 
@@ -33,7 +33,7 @@ const PERIOD: Duration = Duration::from_secs(2);
 const ON_DEMAND_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The time limit while a server is down. The scrape continues in the background.
-const TIMEOUT_WHILE_DOWN: Duration = Duration::from_secs(1);
+pub const TIMEOUT_WHILE_DOWN: Duration = Duration::from_secs(1);
 
 /// The handle of the scraper thread, which stops on drop.
 #[derive(Debug)]
@@ -49,7 +49,7 @@ pub struct Scraper {
 /// A metrics endpoint, and the metrics to keep from it.
 #[derive(Debug)]
 pub struct Server {
-    of: &'static str,
+    of: String,
     client: Source,
     path: String,
     table: &'static [table::Metric],
@@ -57,18 +57,27 @@ pub struct Server {
 
 impl Server {
     pub fn apiserver(client: Source) -> Self {
-        Self { of: "kube-apiserver", client, path: "/metrics".to_owned(), table: APISERVER }
+        Self {
+            of: "kube-apiserver".to_owned(),
+            client,
+            path: "/metrics".to_owned(),
+            table: APISERVER,
+        }
     }
 
     pub fn etcd(client: Source, path: &str) -> Self {
-        Self { of: "etcd", client, path: path.to_owned(), table: ETCD }
+        Self { of: "etcd".to_owned(), client, path: path.to_owned(), table: ETCD }
+    }
+
+    pub fn further_etcd_member(index: usize, client: Source) -> Self {
+        Self { of: format!("etcd-{index}"), client, path: "/metrics".to_owned(), table: ETCD_DISK }
     }
 }
 
 /// A server, and the state between its scrapes.
 #[derive(Debug)]
 struct Target {
-    of: &'static str,
+    of: String,
     client: Source,
     path: String,
     filter: Filter,
@@ -82,6 +91,8 @@ pub struct Sink {
     pub series: Arc<JsonlWriter<Sample>>,
     /// Receives a message when a server stops responding or sends invalid lines.
     pub warn: Box<dyn Fn(String) + Send>,
+    /// Only one scraper of a cell can write that series.
+    pub records_own_cpu: bool,
 }
 
 impl Scraper {
@@ -152,8 +163,10 @@ async fn scrape_loop(
         };
         futures::future::join_all(targets.iter_mut().map(|target| target.scrape(sink))).await;
         responded.store(targets.iter().all(|target| target.up), Relaxed);
-        let cpu = thread_cpu().as_secs_f64();
-        sink.series.append(Sample::new(Mono::now(), "kab", "scrape_cpu_seconds_total", cpu));
+        if sink.records_own_cpu {
+            let cpu = thread_cpu().as_secs_f64();
+            sink.series.append(Sample::new(Mono::now(), "kab", "scrape_cpu_seconds_total", cpu));
+        }
         ticks.reset();
         if let Some(asked) = asked {
             let _ = asked.send(());
@@ -189,7 +202,7 @@ impl Target {
         };
         let at = responded.unwrap_or(asked);
         let put = |metric: &str, value: f64| {
-            sink.series.append(Sample::new(at, self.of, metric, value));
+            sink.series.append(Sample::new(at, &self.of, metric, value));
         };
         let took = Mono::now().since(asked);
         put("scrape_duration_seconds", took.as_secs_f64());
@@ -208,7 +221,7 @@ impl Target {
                     }
                 }
                 self.changes
-                    .of(page, at, self.of)
+                    .of(page, at, &self.of)
                     .into_iter()
                     .for_each(|sample| sink.series.append(sample));
                 self.up = true;

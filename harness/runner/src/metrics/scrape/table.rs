@@ -127,3 +127,10 @@ pub const ETCD: &[Metric] = &[
     plain("process_open_fds", &[]),
     plain("process_start_time_seconds", &[]),
 ];
+
+/// The further members of etcd have the same data as the first, but disks of their own.
+pub const ETCD_DISK: &[Metric] = &[
+    histogram("etcd_disk_wal_fsync_duration_seconds", &[]),
+    histogram("etcd_disk_backend_commit_duration_seconds", &[]),
+    plain("process_start_time_seconds", &[]),
+];

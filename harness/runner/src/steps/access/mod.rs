@@ -300,7 +300,12 @@ async fn send_probe(
         Some(response) => (response.status, response.body, response.excerpt),
         None => (None, Default::default(), "not sent: result of SubjectAccessReview".to_owned()),
     };
-    let decision = from_review.unwrap_or_else(|| evaluate::decision(&probe, status, &body));
+    let decision = match from_review {
+        Some(decision) => decision,
+        // The token has stopped working during the step, which hides a permission that the account has.
+        None if status == Some(401) && reviewed == Some(true) => AuthzResult::Undecided,
+        None => evaluate::decision(&probe, status, &body),
+    };
     let found = evaluate::markers_in(&body, known.markers);
     let leak = evaluate::leak(&probe, decision, status, &found, known.permitted);
     let notable = leak.is_some()

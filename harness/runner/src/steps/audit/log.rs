@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use kab_evidence::clock::{Mono, WallOffset};
 use kab_lab::apiserver::is_audit_log;
@@ -147,8 +147,7 @@ fn count(logs: &Path, user: &str, window: Window) -> Result<Counts, StepError> {
     let Window { since, until, tracks_changes } = window;
     let clock = WallOffset::measure();
     let mut counts = Counts::default();
-    let entries = fs::read_dir(logs).into_iter().flatten().flatten().map(|entry| entry.path());
-    for path in entries.filter(|path| is_audit_log(path)) {
+    for path in audit_logs(logs)? {
         let failed = |source| StepError::Unreadable { path: path.clone(), source };
         for line in BufReader::new(File::open(&path).map_err(failed)?).lines() {
             let line = line.map_err(failed)?;
@@ -168,6 +167,17 @@ fn count(logs: &Path, user: &str, window: Window) -> Result<Counts, StepError> {
         }
     }
     Ok(counts)
+}
+
+/// Fails if there are none, because that must not look like an account without requests.
+fn audit_logs(folder: &Path) -> Result<Vec<PathBuf>, StepError> {
+    let failed = |source| StepError::Unreadable { path: folder.to_owned(), source };
+    let mut logs = Vec::new();
+    for entry in fs::read_dir(folder).map_err(failed)? {
+        logs.push(entry.map_err(failed)?.path());
+    }
+    logs.retain(|path| is_audit_log(path));
+    if logs.is_empty() { Err(StepError::NotAudited) } else { Ok(logs) }
 }
 
 impl Counts {
@@ -302,6 +312,14 @@ mod tests {
         add(patch);
         assert_eq!([counts.writes, counts.unchanged, counts.renewals], [5, 2, 1]);
         assert_eq!(counts.most_frequent().unwrap(), "5 x update orders.shop.example.com");
+    }
+
+    #[test]
+    fn a_missing_log_gives_no_count() {
+        let folder = tempfile::tempdir().unwrap();
+        let window = Window { since: Mono::now(), until: Mono::now(), tracks_changes: false };
+        assert!(count(folder.path(), USER, window).is_err());
+        assert!(count(&folder.path().join("absent"), USER, window).is_err());
     }
 
     #[test]

@@ -3,6 +3,7 @@
 
 mod changes;
 mod log;
+mod outage;
 mod quiet;
 mod role;
 mod role_test;
@@ -12,7 +13,7 @@ use std::fs;
 use std::time::Duration;
 
 use kab_evidence::clock::Mono;
-use kab_evidence::results::AuditResults;
+use kab_evidence::results::{AuditResults, StepResults};
 use kab_scenario::model::AuditCount;
 
 use super::{StepError, nanoseconds};
@@ -33,7 +34,7 @@ pub async fn run(
     system: &System,
     workload: &Workload,
     recorder: &CellRecorder<'_>,
-) -> Result<AuditResults, StepError> {
+) -> Result<StepResults, StepError> {
     let operator = locked(&system.operator).clone();
     let started = operator.as_ref().map(|operator| operator.started);
     let operator = operator.as_ref().filter(|_| step.user.is_none());
@@ -55,7 +56,9 @@ pub async fn run(
     let since = match (&step.since, step.time) {
         (_, Some(time)) => {
             let begun = Mono::now();
-            tokio::time::sleep(time.duration()).await;
+            if let Some(outage) = outage::during(time.duration(), cluster).await? {
+                return Ok(StepResults::default().unreadable(outage));
+            }
             begun
         }
         (Some(earlier), None) => recorder.run.started(earlier).unwrap_or_else(Mono::now),
@@ -91,7 +94,7 @@ pub async fn run(
     let cpu =
         used.map(|(cpu, _)| cpu.saturating_sub(before.map_or(Duration::ZERO, |(cpu, _)| cpu)));
     let changes = found.changes.most().filter(|_| tracks_changes);
-    Ok(AuditResults {
+    let results = AuditResults {
         cpu: cpu.map(nanoseconds),
         memory: used.map(|(_, memory)| memory),
         requests,
@@ -112,7 +115,8 @@ pub async fn run(
         role_works: tested.as_ref().map(|tested| tested.failure.is_none()),
         role_lacks: tested.as_ref().map(|tested| tested.lacks.len()),
         untested: tested.map(|tested| tested.untested),
-    })
+    };
+    Ok(results.into())
 }
 
 /// Writes `role` to the cell's folder, and says how far it was tested.

@@ -14,6 +14,7 @@ use std::sync::Mutex;
 use kab_evidence::clock::Mono;
 use kab_evidence::error::with_causes;
 use kab_evidence::event::EventKind;
+use kab_evidence::kinds::FaultKind;
 use kab_evidence::results::FaultResults;
 use kab_scenario::model::{Fault, Step, Verb};
 use kab_scenario::renamed::recorded;
@@ -52,9 +53,8 @@ impl<'a> Injector<'a> {
         }
     }
 
-    fn record(&self, fault: &str, target: &str, pid: Option<u32>) {
-        let (fault, target) = (fault.to_owned(), target.to_owned());
-        self.recorder.event(EventKind::Fault { fault, target, pid });
+    fn record(&self, fault: FaultKind, target: &str, pid: Option<u32>) {
+        self.recorder.event(EventKind::Fault { fault, target: target.to_owned(), pid });
     }
 }
 

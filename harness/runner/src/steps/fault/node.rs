@@ -8,6 +8,7 @@ use kab_backend::sweep::cordon;
 use kab_backend::system::Deployed;
 use kab_cluster::client::connect;
 use kab_evidence::error::with_causes;
+use kab_evidence::kinds::FaultKind;
 use kab_lab::container::Action;
 use kab_lab::kind::{Kind, KindError};
 use kab_lab::local::{LinkState, Local};
@@ -52,7 +53,7 @@ impl Injector<'_> {
     /// Puts a node into the requested state, until a step or the end of the cell reverts it.
     pub(super) async fn inject(&self, fault: &NodeFault) -> Result<(), StepError> {
         let NodeFault { name, becomes, by, .. } = fault;
-        self.record(recorded(becomes.name()), name, None);
+        self.record(recorded(becomes.name()).into(), name, None);
         self.change_disk_speed(fault);
         let name = match (name.as_str(), &self.cluster.servers) {
             (STORE, Some(servers)) => {
@@ -179,7 +180,7 @@ impl Injector<'_> {
         name: &str,
         process: ProcessId,
     ) -> Result<(), StepError> {
-        self.record("kill", name, Some(process.pid));
+        self.record(FaultKind::Kill, name, Some(process.pid));
         locked(&self.cluster.node_processes).expect_exit(process.pid);
         let cgroup = cgroup_of(process);
         // PostgreSQL and NATS in containers are on no node.

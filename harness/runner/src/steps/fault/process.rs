@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use http::StatusCode;
 use kab_backend::system::Deployed;
+use kab_evidence::kinds::FaultKind;
 use kab_evidence::process::instance_of;
 use kab_lab::container::Action;
 use kab_lab::local::Local;
@@ -30,12 +31,12 @@ impl Injector<'_> {
     pub async fn kill(&self, name: &str) -> Result<(), StepError> {
         let name = self.actual_name(name);
         if let Some(process) = self.on_node(name) {
-            self.record("kill", name, Some(process.pid));
+            self.record(FaultKind::Kill, name, Some(process.pid));
             locked(&self.cluster.node_processes).expect_exit(process.pid);
             return Ok(self.cluster.signal(process, Action::Kill)?);
         }
         let child = self.process(name).await?;
-        self.record("kill", name, Some(child.pid()));
+        self.record(FaultKind::Kill, name, Some(child.pid()));
         child.kill();
         child.ended().await;
         Ok(())
@@ -45,12 +46,12 @@ impl Injector<'_> {
     pub async fn pause(&self, name: &str) -> Result<(), StepError> {
         let name = self.actual_name(name);
         if let Some(process) = self.on_node(name) {
-            self.record("stop", name, Some(process.pid));
+            self.record(FaultKind::Pause, name, Some(process.pid));
             locked(&self.cluster.node_processes).mark_paused(process.pid);
             return Ok(self.cluster.signal(process, Action::Pause)?);
         }
         let child = self.process(name).await?;
-        self.record("stop", name, Some(child.pid()));
+        self.record(FaultKind::Pause, name, Some(child.pid()));
         child.pause();
         Ok(())
     }
@@ -59,11 +60,11 @@ impl Injector<'_> {
     pub async fn resume(&self, name: &str) -> Result<(), StepError> {
         let name = self.actual_name(name);
         if let Some(process) = self.on_node(name) {
-            self.record("continue", name, Some(process.pid));
+            self.record(FaultKind::Resume, name, Some(process.pid));
             return Ok(self.cluster.signal(process, Action::Resume)?);
         }
         let child = self.process(name).await?;
-        self.record("continue", name, Some(child.pid()));
+        self.record(FaultKind::Resume, name, Some(child.pid()));
         child.resume();
         Ok(())
     }
@@ -82,15 +83,15 @@ impl Injector<'_> {
         }
         let held = locked(&self.held).remove(name);
         if let Some(held) = held {
-            self.record("restart", name, Some(held.process.pid));
+            self.record(FaultKind::Restart, name, Some(held.process.pid));
             return self.release(name, held).await;
         }
         if let Some(process) = self.on_node(name) {
-            self.record("restart", name, Some(process.pid));
+            self.record(FaultKind::Restart, name, Some(process.pid));
             return self.restart_on_node(name, process).await;
         }
         let pid = self.process(name).await?.pid();
-        self.record("restart", name, Some(pid));
+        self.record(FaultKind::Restart, name, Some(pid));
         if name == operator_process::NAME
             && let Some(operator) = &mut *locked(&self.system.operator)
         {
@@ -140,7 +141,7 @@ impl Injector<'_> {
             model::Behaviour::Silent => Behaviour::Silent,
             model::Behaviour::Down => Behaviour::Down,
         };
-        self.record(fault.behaves.name(), &format!("subscriber-{}", fault.index), None);
+        self.record(fault.behaves.name().into(), &format!("subscriber-{}", fault.index), None);
         let time: Option<Duration> = fault.time.map(|time| time.duration());
         subscriber.set_behaviour(behaviour, time).await;
         Ok(())

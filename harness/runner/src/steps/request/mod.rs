@@ -14,7 +14,7 @@ use kab_evidence::attempt::{AttemptRecord, Selected};
 use kab_evidence::clock::Mono;
 use kab_evidence::credentials::registered;
 use kab_evidence::jsonl::JsonlWriter;
-use kab_evidence::results::{RequestResults, StepResults};
+use kab_evidence::results::RequestResults;
 use kab_scenario::model::{CopyChoice, Identity, Method, SingleRequest, Via, fill_placeholders};
 use kube::Client;
 use serde_json::Value;
@@ -42,7 +42,7 @@ pub async fn run(
     workload: &Workload,
     recorder: &CellRecorder<'_>,
     is_alone: impl Fn() -> bool,
-) -> Result<StepResults, StepError> {
+) -> Result<RequestResults, StepError> {
     let client = client(step, cluster, system).await?;
     let namespace = system.namespace().await;
     let file = JsonlWriter::append_to(&recorder.folder.attempts_path())?;
@@ -134,21 +134,23 @@ pub async fn run(
     }
     drop(in_flight);
     file.finish()?;
-    let Some((number, last)) = last else { return Ok(StepResults::default()) };
+    let Some((number, last)) = last else {
+        recorder.notice(&format!("{name}: the list is empty, so kab sent no request"));
+        return Ok(RequestResults { attempts: Some(0), ..RequestResults::default() });
+    };
     print_outcome(name, &last, recorder);
     let mut selected = locked(&workload.selected);
     if let Some(text) = selected.get(&selection_key(name, Some(number))).cloned() {
         selected.insert(name.to_owned(), text);
     }
-    let results = RequestResults {
+    Ok(RequestResults {
         attempts: Some(begun.into()),
         class: last.class.name().to_owned(),
         milliseconds: last.done.since(last.sent).as_secs_f64() * 1e3,
         bytes: last.bytes_in,
         status: last.status,
         selected: last.selected,
-    };
-    Ok(results.into())
+    })
 }
 
 /// One of `numbers`, each equally likely; the same one for the same `seed`.

@@ -12,8 +12,9 @@ use kab_evidence::suite::SuiteEntry;
 use serde::Serialize;
 
 pub use self::symptom::{Kind, Symptom};
-use super::change::{Changes, changes, is_other_machine, was_busy};
+use super::change::{Changes, changes, is_other_machine};
 use crate::RunOutcome;
+use crate::claims::speed::was_busy;
 use crate::findings::results::RunResults;
 
 /// A suite with this many alarms fails anyway, and further repeats could double its duration.

@@ -5,9 +5,8 @@ use kab_scenario::model::Claim;
 use serde::Serialize;
 
 use crate::claims::cut_short;
-use crate::differences::change::{
-    Changes, Gap, NumberChange, Trend, depends_on_speed, step_of, was_busy, was_busy_in,
-};
+use crate::claims::speed::{depends_on_speed, was_busy, was_busy_in};
+use crate::differences::change::{Changes, Gap, NumberChange, Trend, step_of};
 use crate::findings::results::RunResults;
 use crate::findings::tone::Tone;
 use crate::values::axes::sentence;
@@ -73,7 +72,8 @@ impl Symptom {
         let is_decided = |verdict: &VerdictRecord| {
             let is_excused = is_busy
                 && !verdict.as_expected()
-                && claim_of(repeat, verdict).is_some_and(depends_on_speed);
+                && claim_of(repeat, verdict)
+                    .is_some_and(|claim| depends_on_speed(claim, &repeat.record));
             verdict.verdict != Verdict::Inconclusive && !is_excused
         };
         let decides = match self.kind {
@@ -255,7 +255,7 @@ fn verdict_kind(
     let is_decided = verdict.verdict != Verdict::Inconclusive;
     // Background load makes preconditions fail, and times longer.
     let is_excused = was_busy_in(&run.record, &verdict.cell)
-        && (!is_decided || claim.is_some_and(depends_on_speed));
+        && (!is_decided || claim.is_some_and(|claim| depends_on_speed(claim, &run.record)));
     if claim.is_some_and(|claim| claim.control) {
         return (!verdict.as_expected() && !is_excused).then_some(Kind::FailedControl);
     }

@@ -1,17 +1,19 @@
 //! Selects the numbers to compare between two runs: the headline number, and each load's latencies,
 //! losses and cost per request.
 
-use kab_scenario::measure::{better, is_arithmetic};
+use kab_evidence::kinds::StepVerb;
+use kab_scenario::measure::{assumed_better, is_arithmetic};
 use kab_scenario::model::Better;
 
 use super::control::{CPU_PER_REQUEST, Control, margin};
 use super::machine::{RunCell, Slowdown, cpu_slowdown, explanation, slowdowns};
 use super::noise::{NumberKind, RUN_VARIATION, Share, changed, differ_by_factor, large_factor};
-use super::{Gap, NotCompared, NumberChange, Trend};
+use super::{ComparedNumber, Gap, NotCompared, NumberChange, Trend};
 use crate::findings::results::RunResults;
 use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::measure::query::number::{Number, Unit, search_of, total_paths};
 use crate::measure::query::path::Paths;
+use crate::measure::step_setup::declared;
 use crate::values::value::{Nanos, Value, grouped, significant};
 
 const LATENCIES: [(&str, &str); 2] =
@@ -42,7 +44,7 @@ const MIN_CPU: Nanos = Nanos(1_000_000_000);
 const MIN_CHANGE_OF_MAXIMUM: f64 = 0.1;
 
 /// Verbs whose results do not depend on time.
-const EXACT_VERBS: [&str; 2] = ["boundary", "access"];
+const EXACT_VERBS: [StepVerb; 2] = [StepVerb::Boundary, StepVerb::Access];
 
 /// The ends of the paths that rise with the number of requests.
 const COUNTS_OF_WORK: [&str; 6] =
@@ -58,8 +60,10 @@ pub(super) struct Candidate<'a> {
     a: Number,
     b: Number,
     kind: NumberKind,
-    /// `None` if neither kab nor the scenario knows it.
+    /// `None` if not even a guess is possible.
     better: Option<Better>,
+    /// Whether neither the scenario nor the measurement gives `better`.
+    is_direction_assumed: bool,
     slowdowns: Vec<Slowdown>,
     control_ratio: Option<f64>,
     /// Whether chance decides the number, as it decides the claim that it belongs to.
@@ -70,6 +74,17 @@ impl Candidate<'_> {
     /// Returns the names of the run and of the system under test that the number belongs to.
     pub fn run_and_system(&self) -> (&str, &str) {
         (self.run, &self.of.system)
+    }
+
+    pub fn values(&self) -> ComparedNumber {
+        ComparedNumber {
+            run: self.run.to_owned(),
+            system: self.of.system.clone(),
+            cell: self.of.cell.clone(),
+            what: self.what.clone(),
+            a: self.a.clone(),
+            b: self.b.clone(),
+        }
     }
 
     /// Returns the change if it exceeds noise. `all` is the total number of comparisons.
@@ -83,13 +98,14 @@ impl Candidate<'_> {
         }
         let large = self.large_factor(a, b);
         let has_changed = large.is_some() || changed(self.kind, &self.a, &self.b, all);
-        let factor = large.or_else(|| self.throughput_factor(a, b));
-        self.slowdowns.retain(|slowdown| factor.is_none_or(|factor| factor <= slowdown.max_factor));
+        let factor = large.or_else(|| self.factor_of_reading(a, b));
         self.slowdowns
-            .retain(|slowdown| slowdown.explains_limit || search_of(&self.path).is_none());
+            .retain(|slowdown| factor.is_none_or(|factor| slowdown.explains_factor(factor)));
+        self.slowdowns
+            .retain(|slowdown| slowdown.explains_limit() || search_of(&self.path).is_none());
         // On the same machine, a control that became faster is no regression of this cell.
         let control_ratio = self.control_ratio.filter(|ratio| {
-            (has_changed || self.slowdowns.iter().any(Slowdown::is_other_machine))
+            (has_changed || self.slowdowns.contains(&Slowdown::OtherMachine))
                 && self.is_worse_than_control(*ratio, all)
         });
         let trend = if control_ratio.is_some() {
@@ -130,6 +146,7 @@ impl Candidate<'_> {
         let gap = match has_changed {
             true if self.matches_cpu_speed(a, b) => Gap::CpuSpeed,
             true if self.better.is_none() => Gap::NoDirection,
+            true if self.is_direction_assumed => Gap::AssumedDirection,
             false if lacks_interval => Gap::NoInterval,
             _ => return None,
         };
@@ -148,11 +165,9 @@ impl Candidate<'_> {
         if has_rule { large_factor(self.kind, &self.path, a, b) } else { None }
     }
 
-    /// A slower machine cannot lower a throughput by more than it can lengthen a time.
-    fn throughput_factor(&self, a: f64, b: f64) -> Option<f64> {
-        let is_throughput =
-            matches!((self.kind, self.better), (NumberKind::Reading(_), Some(Better::Higher)));
-        (is_throughput && a.min(b) > 0.0).then(|| a.max(b) / a.min(b))
+    /// A slower machine cannot change a throughput or a cost by more than it can lengthen a time.
+    fn factor_of_reading(&self, a: f64, b: f64) -> Option<f64> {
+        matches!(self.kind, NumberKind::Reading(_)).then(|| a.max(b) / a.min(b))
     }
 
     fn matches_cpu_speed(&self, a: f64, b: f64) -> bool {
@@ -304,9 +319,9 @@ impl<'a> CellPair<'a> {
                     self.add(&path, format!("{what} of step `{}`", step.name), role, all);
                 }
             };
-            match step.verb.as_str() {
-                "search" => add("capacity.held", "highest rate that passed", Role::Other),
-                "load" => {
+            match step.verb {
+                StepVerb::Search => add("capacity.held", "highest rate that passed", Role::Other),
+                StepVerb::Load => {
                     for (latency, what) in LATENCIES {
                         for (statistic, label) in STATISTICS.into_iter().chain([MAXIMUM]) {
                             let name = format!("{latency}.{statistic}");
@@ -368,7 +383,7 @@ impl<'a> CellPair<'a> {
         (mut a, mut b): (Number, Number),
     ) -> Candidate<'a> {
         let is_exact = |step: &crate::measure::step_results::RecordedResults| {
-            EXACT_VERBS.contains(&step.verb.as_str()) && belongs_to_step(path, &step.step)
+            EXACT_VERBS.contains(&step.verb) && belongs_to_step(path, &step.step)
         };
         let counts = self.a.count(path).zip(self.b.count(path));
         let has_stated_total = role == Role::Headline
@@ -414,9 +429,15 @@ impl<'a> CellPair<'a> {
         } else {
             None
         };
-        let measured = if self.is_throughput(&path) { Some(Better::Higher) } else { better(&path) };
+        let measured = if self.is_throughput(&path) {
+            Some(Better::Higher)
+        } else {
+            declared(&self.run.record).better(&path)
+        };
+        let known = stated.or(measured);
         Candidate {
-            better: stated.or(measured),
+            better: known.or_else(|| assumed_better(&path)),
+            is_direction_assumed: known.is_none(),
             run,
             of: self.b.cell,
             path,
@@ -453,6 +474,7 @@ impl<'a> CellPair<'a> {
             all.push(Candidate {
                 slowdowns,
                 better: Some(Better::Lower),
+                is_direction_assumed: false,
                 ..self.candidate(path, what, false, numbers, kind)
             });
         }

@@ -82,7 +82,8 @@ impl Limit {
         });
         let slowdowns = pair.map(|(of_a, of_b)| slowdowns((&a.record, of_a), (&b.record, of_b)));
         let mut slowdowns = slowdowns.unwrap_or_default();
-        slowdowns.retain(|slowdown| slowdown.explains_limit);
+        let factor = self.ratio.max(1.0 / self.ratio);
+        slowdowns.retain(|slowdown| slowdown.explains_limit() && slowdown.explains_factor(factor));
         let others = self.others.iter().map(|(axis, value)| format!("-{axis}={}", plain(value)));
         Some(NumberChange {
             run: self.run.clone(),

@@ -1,20 +1,16 @@
-//! Detects whether the machine slowed one of two runs: background load, steal time, disk or CPU
-//! speed. A change that this explains is not a regression of the software.
+//! Finds the ways in which the machine made one of two runs slower. A change that they explain is no regression of the
+//! software. Each explains a change only in one direction, and only up to a factor.
 
 use std::collections::BTreeMap;
 
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::{Pressure, RunRecord};
-use kab_scenario::model::Claim;
 
 use super::Trend;
+use crate::claims::speed::{MIN_BACKGROUND_CORES, MIN_STEAL, pressure_in};
 use crate::measure::measurements::CellMeasurements;
 use crate::values::value::{Nanos, percent, significant};
 
-/// This much more background CPU use, in cores, can slow a run. Latency claims allow the same
-/// amount.
-const MIN_EXTRA_CORES: f64 = 0.3;
-/// This much more steal time, as a share, can slow a run.
-const MIN_EXTRA_STEAL: f64 = 0.1;
 /// A disk is slower if etcd's fsync takes this many times as long, and at least [`MIN_EXTRA_FSYNC_SECONDS`] longer.
 const SLOW_DISK_FACTOR: f64 = 1.5;
 const MIN_EXTRA_FSYNC_SECONDS: f64 = 0.001;
@@ -29,31 +25,166 @@ const SLOW_CPU_FACTOR: f64 = 1.2;
 const MIN_PROCESSES: usize = 3;
 const MIN_CPU_SECONDS: f64 = 0.1;
 
-/// Another CPU can make a time this many times longer, if requests then queue. A slower disk can also triple its own factor.
+/// Any slowdown can make a time this many times longer, if requests then queue.
 const MAX_FACTOR: f64 = 10.0;
-const MAX_FACTOR_PER_DISK_FACTOR: f64 = 3.0;
+/// A severe one explains more: this many times the factor by which the disk became slower, or the free CPU time less.
+const QUEUEING_FACTOR: f64 = 3.0;
+/// Other work is taken to leave a run this share of the CPU time, so it explains a factor of 30 at most.
+const MIN_FREE_SHARE: f64 = 0.1;
 
-/// A reason why one run was slower.
-#[derive(Debug, Clone, PartialEq)]
-pub(super) struct Slowdown {
-    /// A quantity that is higher in the slower run, in A and B. `None` for different machines,
-    /// where either may be slower.
-    amounts: Option<[f64; 2]>,
-    /// The explanation for the report.
-    why: String,
-    /// The factor by which everything takes longer in B, if known.
-    times: Option<f64>,
-    /// The largest change that this can explain, as a factor.
-    pub max_factor: f64,
-    /// Whether this can explain another result of a search.
-    pub explains_limit: bool,
+/// The measurements of a cell, with the record of its run.
+pub(super) type RunCell<'a> = (&'a RunRecord, &'a CellMeasurements);
+
+/// A quantity in the two runs.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) struct Pair {
+    a: f64,
+    b: f64,
 }
 
-/// Returns true if a slower machine alone can change the verdict of `claim`.
-pub(crate) fn depends_on_speed(claim: &Claim) -> bool {
-    let reads = |part| claim.confirmed.contains(part) || claim.refuted.contains(part);
-    claim.capacity
-        || ["duration(", ".capacity.", ".cost.", ".lag.", ".response."].into_iter().any(reads)
+impl Pair {
+    fn difference(self) -> f64 {
+        (self.a - self.b).abs()
+    }
+
+    fn ratio(self) -> f64 {
+        self.b / self.a
+    }
+}
+
+/// A reason why one run was slower.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum Slowdown {
+    /// Either machine may be the slower one.
+    OtherMachine,
+    /// Other programs used `cores`, and so took this `share` of the machine from the run.
+    BackgroundLoad {
+        cores: Pair,
+        share: Pair,
+    },
+    /// The hypervisor took this `share` of the CPU time.
+    Steal {
+        share: Pair,
+    },
+    Disk {
+        seconds_per_sync: Pair,
+    },
+    /// Every process needed `ratio` times as much CPU time per request in B. Below 1, A was slower.
+    Cpu {
+        ratio: f64,
+    },
+}
+
+impl Slowdown {
+    /// Returns how many times slower the machine was for B, if that is known.
+    fn ratio(self) -> Option<f64> {
+        let free = |taken: f64| (1.0 - taken).max(MIN_FREE_SHARE);
+        match self {
+            Self::OtherMachine => None,
+            Self::BackgroundLoad { share, .. } | Self::Steal { share } => {
+                Some(free(share.a) / free(share.b))
+            }
+            Self::Disk { seconds_per_sync } => Some(seconds_per_sync.ratio()),
+            Self::Cpu { ratio } => Some(ratio),
+        }
+    }
+
+    fn explains_trend(self, trend: Trend) -> bool {
+        match (self.ratio(), trend) {
+            (None, _) | (_, Trend::Changed) => true,
+            (Some(ratio), Trend::Worse) => ratio > 1.0,
+            (Some(ratio), Trend::Better) => ratio < 1.0,
+        }
+    }
+
+    /// `factor` is the larger value of a number, divided by the smaller one.
+    pub fn explains_factor(self, factor: f64) -> bool {
+        let severity = match self.ratio() {
+            Some(ratio) if self.causes_waiting() => ratio.max(1.0 / ratio),
+            _ => 1.0,
+        };
+        factor.is_finite() && factor <= MAX_FACTOR.max(QUEUEING_FACTOR * severity)
+    }
+
+    /// Returns true if this can explain another result of a search.
+    pub fn explains_limit(self) -> bool {
+        match self {
+            Self::Disk { seconds_per_sync } => {
+                seconds_per_sync.difference() >= MIN_EXTRA_FSYNC_OF_SEARCH
+            }
+            _ => true,
+        }
+    }
+
+    /// Returns true if this makes requests wait. Unlike a slower CPU, that can delay one system far more than another.
+    pub const fn causes_waiting(self) -> bool {
+        matches!(self, Self::BackgroundLoad { .. } | Self::Steal { .. } | Self::Disk { .. })
+    }
+
+    fn describe(self) -> String {
+        match self {
+            Self::OtherMachine => "another machine".to_owned(),
+            Self::BackgroundLoad { cores, .. } => {
+                let [a, b] = [cores.a, cores.b].map(significant);
+                format!("other programs used {a} CPU cores in A, {b} in B")
+            }
+            Self::Steal { share } => {
+                let [a, b] = [share.a, share.b].map(percent);
+                format!("the hypervisor took {a} of the CPU time in A, {b} in B")
+            }
+            Self::Disk { seconds_per_sync } => {
+                let [a, b] = [seconds_per_sync.a, seconds_per_sync.b].map(Nanos::from_seconds);
+                format!("a sync to disk took {a} in A, {b} in B")
+            }
+            Self::Cpu { ratio } => {
+                let times = significant(ratio.max(1.0 / ratio));
+                let runs = if ratio > 1.0 { "B, compared with A" } else { "A, compared with B" };
+                format!(
+                    "every process needed at least {times} times the CPU time per request in {runs}"
+                )
+            }
+        }
+    }
+}
+
+/// Returns the factor by which everything takes longer in B because of CPU speed, if that differs.
+pub(super) fn cpu_slowdown(slowdowns: &[Slowdown]) -> Option<f64> {
+    slowdowns.iter().find_map(|slowdown| match slowdown {
+        Slowdown::Cpu { ratio } => Some(*ratio),
+        _ => None,
+    })
+}
+
+/// Lists the `slowdowns` that can explain a change in the direction of `trend`.
+pub(super) fn explanation(slowdowns: &[Slowdown], trend: Trend) -> Option<String> {
+    let fitting = slowdowns.iter().filter(|slowdown| slowdown.explains_trend(trend));
+    let reasons: Vec<_> = fitting.map(|slowdown| slowdown.describe()).collect();
+    (!reasons.is_empty()).then(|| reasons.join("; "))
+}
+
+/// Finds the reasons why the same cell was slower in one of two runs.
+pub(super) fn slowdowns(
+    (record_a, cell_a): RunCell<'_>,
+    (record_b, cell_b): RunCell<'_>,
+) -> Vec<Slowdown> {
+    let mut found = Vec::new();
+    if is_other_machine(record_a, record_b) {
+        found.push(Slowdown::OtherMachine);
+    }
+    if let Some(a) = pressure_in(record_a, &cell_a.cell)
+        && let Some(b) = pressure_in(record_b, &cell_b.cell)
+    {
+        found.extend(other_work(a, b));
+    }
+    // If only one run used fsync, the difference comes from that setting and not from the disk.
+    if record_a.conditions.fsync == record_b.conditions.fsync
+        && let Some(a) = seconds_per_sync(cell_a)
+        && let Some(b) = seconds_per_sync(cell_b)
+    {
+        found.extend(slower_disk(Pair { a, b }));
+    }
+    found.extend(slower_cpu(&CpuUse::of(cell_a), &CpuUse::of(cell_b)));
+    found
 }
 
 /// Another kernel release is the same machine.
@@ -65,160 +196,81 @@ pub(crate) fn is_other_machine(a: &RunRecord, b: &RunRecord) -> bool {
     a != b
 }
 
-/// Returns true if other programs or the hypervisor took a part of the machine during any cell.
-pub(crate) fn was_busy(record: &RunRecord) -> bool {
-    record.cells.iter().any(|cell| was_busy_in(record, &cell.id))
-}
-
-pub(crate) fn was_busy_in(record: &RunRecord, cell: &str) -> bool {
-    pressure_in(record, cell).is_some_and(|load| {
-        load.competing_cores() >= MIN_EXTRA_CORES || load.steal >= MIN_EXTRA_STEAL
-    })
-}
-
-impl Slowdown {
-    pub(super) const fn is_other_machine(&self) -> bool {
-        self.amounts.is_none()
-    }
-
-    /// Returns true if this makes requests wait. Unlike a slower CPU, that can delay one system far more than another.
-    pub(super) const fn causes_waiting(&self) -> bool {
-        self.amounts.is_some() && self.times.is_none()
-    }
-
-    /// Returns true if this can explain a change in the direction of `trend`.
-    fn explains(&self, trend: Trend) -> bool {
-        self.amounts.is_none_or(|[a, b]| match trend {
-            Trend::Worse => b > a,
-            Trend::Better => a > b,
-            Trend::Changed => true,
-        })
-    }
-}
-
-/// Returns the factor by which everything takes longer in B because of CPU speed, if that differs.
-pub(super) fn cpu_slowdown(slowdowns: &[Slowdown]) -> Option<f64> {
-    slowdowns.iter().find_map(|slowdown| slowdown.times)
-}
-
-/// Lists the `slowdowns` that can explain a change in the direction of `trend`.
-pub(super) fn explanation(slowdowns: &[Slowdown], trend: Trend) -> Option<String> {
-    let found = slowdowns.iter().filter(|slowdown| slowdown.explains(trend));
-    let found: Vec<&str> = found.map(|slowdown| slowdown.why.as_str()).collect();
-    (!found.is_empty()).then(|| found.join("; "))
-}
-
-/// The measurements of a cell, with the record of its run.
-pub(super) type RunCell<'a> = (&'a RunRecord, &'a CellMeasurements);
-
-/// Finds the reasons why the same cell was slower in one of two runs.
-pub(super) fn slowdowns(a: RunCell<'_>, b: RunCell<'_>) -> Vec<Slowdown> {
-    let (record_a, record_b) = (a.0, b.0);
+fn other_work(a: &Pressure, b: &Pressure) -> Vec<Slowdown> {
+    let pair = |quantity: fn(&Pressure) -> f64| Pair { a: quantity(a), b: quantity(b) };
     let mut found = Vec::new();
-    if is_other_machine(record_a, record_b) {
-        found.push(Slowdown {
-            amounts: None,
-            why: "another machine".to_owned(),
-            times: None,
-            max_factor: MAX_FACTOR,
-            explains_limit: true,
+    if pair(Pressure::competing_cores).difference() >= MIN_BACKGROUND_CORES {
+        found.push(Slowdown::BackgroundLoad {
+            cores: pair(Pressure::background_cores),
+            share: pair(|pressure| {
+                pressure.competing_cores() / f64::from(pressure.cores.unwrap_or(1))
+            }),
         });
     }
-    if let Some((a, b)) = pressure_in(record_a, &a.1.cell).zip(pressure_in(record_b, &b.1.cell)) {
-        let mut compare = |a: f64, b: f64, least: f64, why: String| {
-            if (a - b).abs() >= least {
-                found.push(Slowdown {
-                    amounts: Some([a, b]),
-                    why,
-                    times: None,
-                    max_factor: f64::INFINITY,
-                    explains_limit: true,
-                });
-            }
-        };
-        let cores = [a, b].map(Pressure::competing_cores);
-        let [of_a, of_b] = [a, b].map(Pressure::background_cores).map(significant);
-        let why = format!("other programs used {of_a} CPU cores in A, {of_b} in B");
-        compare(cores[0], cores[1], MIN_EXTRA_CORES, why);
-        let [of_a, of_b] = [a, b].map(|of| percent(of.steal));
-        let why = format!("the hypervisor took {of_a} of the CPU time in A, {of_b} in B");
-        compare(a.steal, b.steal, MIN_EXTRA_STEAL, why);
+    let share = pair(|pressure| pressure.steal);
+    if share.difference() >= MIN_STEAL {
+        found.push(Slowdown::Steal { share });
     }
-    // If only one run used fsync, the difference comes from that setting and not from the disk.
-    if record_a.conditions.fsync == record_b.conditions.fsync {
-        found.extend(mean_fsync(a.1).zip(mean_fsync(b.1)).and_then(|(a, b)| slower_disk([a, b])));
-    }
-    found.extend(slower_processors([a.1, b.1].map(cpu_time)));
     found
 }
 
-/// CPU time of each process during the loads, in seconds, and how many requests were acknowledged.
-fn cpu_time(cell: &CellMeasurements) -> (BTreeMap<&str, f64>, f64) {
-    let (mut times, mut requests) = (BTreeMap::new(), 0.0);
-    for step in cell.steps.iter().filter(|step| step.verb == "load") {
-        let Some((cost, ops)) = step.cost.as_ref().zip(step.ops.as_ref()) else { continue };
-        requests += ops.ok as f64;
-        for process in &cost.processes {
-            *times.entry(process.name.as_str()).or_insert(0.0) += process.cpu.seconds();
+fn seconds_per_sync(cell: &CellMeasurements) -> Option<f64> {
+    Some(cell.servers.as_ref()?.wal_fsync.as_ref()?.mean?.seconds())
+}
+
+fn slower_disk(seconds_per_sync: Pair) -> Option<Slowdown> {
+    let ratio = seconds_per_sync.ratio();
+    let is_slower = ratio.max(1.0 / ratio) > SLOW_DISK_FACTOR
+        && seconds_per_sync.difference() >= MIN_EXTRA_FSYNC_SECONDS;
+    is_slower.then_some(Slowdown::Disk { seconds_per_sync })
+}
+
+fn slower_cpu(a: &CpuUse<'_>, b: &CpuUse<'_>) -> Option<Slowdown> {
+    let ratio = b.times_slower_than(a).or_else(|| Some(1.0 / a.times_slower_than(b)?))?;
+    Some(Slowdown::Cpu { ratio })
+}
+
+/// What the loads of one cell cost.
+#[derive(Default)]
+struct CpuUse<'a> {
+    seconds_by_process: BTreeMap<&'a str, f64>,
+    acknowledged: u64,
+}
+
+impl<'a> CpuUse<'a> {
+    fn of(cell: &'a CellMeasurements) -> Self {
+        let mut used = Self::default();
+        for step in cell.steps.iter().filter(|step| step.verb == StepVerb::Load) {
+            let Some((cost, ops)) = step.cost.as_ref().zip(step.ops.as_ref()) else { continue };
+            used.acknowledged += ops.ok;
+            for process in &cost.processes {
+                *used.seconds_by_process.entry(&process.name).or_default() += process.cpu.seconds();
+            }
         }
+        used
     }
-    (times, requests)
-}
 
-fn slower_processors([a, b]: [(BTreeMap<&str, f64>, f64); 2]) -> Option<Slowdown> {
-    let known = a.0.iter().filter_map(|(name, of_a)| Some((*of_a, *b.0.get(name)?)));
-    let known = known.filter(|(of_a, of_b)| of_a.min(*of_b) >= MIN_CPU_SECONDS);
-    let ratios: Vec<f64> = known.map(|(of_a, of_b)| (of_b / b.1) / (of_a / a.1)).collect();
-    if ratios.len() < MIN_PROCESSES || a.1.min(b.1) < 1.0 {
-        return None;
+    /// Returns the factor by which even the least affected process needed more CPU time per request than in `other`, if
+    /// that shows a slower CPU.
+    fn times_slower_than(&self, other: &Self) -> Option<f64> {
+        let mut time_ratios = Vec::new();
+        for (process, seconds) in &self.seconds_by_process {
+            if let Some(other_seconds) = other.seconds_by_process.get(process)
+                && seconds.min(*other_seconds) >= MIN_CPU_SECONDS
+            {
+                time_ratios.push(seconds / other_seconds);
+            }
+        }
+        if time_ratios.len() < MIN_PROCESSES || self.acknowledged.min(other.acknowledged) == 0 {
+            return None;
+        }
+        let time_ratio = time_ratios.into_iter().reduce(f64::min)?;
+        let request_ratio = self.acknowledged as f64 / other.acknowledged as f64;
+        let per_request = time_ratio / request_ratio;
+        // With fewer requests, each has a larger share of the idle work. A slower CPU would not have used less time in all.
+        let has_idled = time_ratio < 1.0 / SLOW_CPU_FACTOR;
+        (per_request > SLOW_CPU_FACTOR && !has_idled).then_some(per_request)
     }
-    let least = |ratios: &mut dyn Iterator<Item = f64>| ratios.fold(f64::INFINITY, f64::min);
-    let in_b = least(&mut ratios.iter().copied());
-    let in_a = least(&mut ratios.iter().map(|ratio| 1.0 / ratio));
-    let (times, amounts, [slow, fast]) = match in_b > in_a {
-        true => (in_b, [1.0, in_b], ["B", "A"]),
-        false => (in_a, [in_a, 1.0], ["A", "B"]),
-    };
-    let why = format!(
-        "every process needed at least {} times the CPU time per request in {slow}, compared with {fast}",
-        significant(times)
-    );
-    let in_b = Some(amounts[1] / amounts[0]);
-    // With fewer requests, each has a larger share of the idle work. A slower CPU would not have used less time in all.
-    let share_of_requests = if slow == "B" { b.1 / a.1 } else { a.1 / b.1 };
-    let has_idled = times * share_of_requests < 1.0 / SLOW_CPU_FACTOR;
-    (times > SLOW_CPU_FACTOR && !has_idled).then_some(Slowdown {
-        amounts: Some(amounts),
-        why,
-        times: in_b,
-        max_factor: MAX_FACTOR,
-        explains_limit: true,
-    })
-}
-
-fn pressure_in<'a>(record: &'a RunRecord, cell: &str) -> Option<&'a Pressure> {
-    record.cells.iter().find(|known| known.id == cell)?.pressure.as_ref()
-}
-
-/// How long etcd waited for the disk, on average.
-fn mean_fsync(cell: &CellMeasurements) -> Option<Nanos> {
-    cell.servers.as_ref()?.wal_fsync.as_ref()?.mean
-}
-
-fn slower_disk(means: [Nanos; 2]) -> Option<Slowdown> {
-    let [a, b] = means.map(Nanos::seconds);
-    let (less, more) = (a.min(b), a.max(b));
-    let is_slower = more > less * SLOW_DISK_FACTOR && more - less >= MIN_EXTRA_FSYNC_SECONDS;
-    let why = format!("a sync to disk took {} in A, {} in B", means[0], means[1]);
-    let max_factor = MAX_FACTOR.max(MAX_FACTOR_PER_DISK_FACTOR * more / less);
-    let explains_limit = more - less >= MIN_EXTRA_FSYNC_OF_SEARCH;
-    is_slower.then_some(Slowdown {
-        amounts: Some([a, b]),
-        why,
-        times: None,
-        max_factor,
-        explains_limit,
-    })
 }
 
 #[cfg(test)]
@@ -227,44 +279,54 @@ mod tests {
 
     #[test]
     fn only_a_much_slower_disk_explains_a_lower_limit() {
-        let explains = |nanos| slower_disk([Nanos(800_000), Nanos(nanos)]).unwrap().explains_limit;
-        assert_eq!([explains(2_000_000), explains(9_000_000)], [false, true]);
+        let explains = |b| slower_disk(Pair { a: 0.0008, b }).unwrap().explains_limit();
+        assert_eq!([explains(0.002), explains(0.009)], [false, true]);
     }
 
     #[test]
     fn a_slower_disk_accounts_for_slower_writes_and_not_for_faster_ones() {
-        let means = |a: i64, b: i64| [Nanos(a * 1_000_000), Nanos(b * 1_000_000)];
-        let found = slower_disk(means(2, 8)).unwrap();
-        assert!(found.explains(Trend::Worse) && !found.explains(Trend::Better));
+        let found = slower_disk(Pair { a: 0.002, b: 0.008 }).unwrap();
+        assert!(found.explains_trend(Trend::Worse) && !found.explains_trend(Trend::Better));
         assert_eq!(
             explanation(&[found], Trend::Worse).unwrap(),
             "a sync to disk took 2.00 ms in A, 8.00 ms in B"
         );
-        assert_eq!(slower_disk(means(8, 9)), None);
+        assert_eq!(slower_disk(Pair { a: 0.008, b: 0.009 }), None);
         assert_eq!(explanation(&[], Trend::Worse), None);
     }
 
     #[test]
+    fn other_work_explains_more_the_less_it_leaves_but_never_everything() {
+        for (b, factor, is_explained) in
+            [(0.2, 9.0, true), (0.2, 11.0, false), (1.0, 29.0, true), (1.0, 31.0, false)]
+        {
+            let steal = Slowdown::Steal { share: Pair { a: 0.0, b } };
+            assert_eq!(steal.explains_factor(factor), is_explained, "{b}, {factor}");
+        }
+    }
+
+    #[test]
     fn processors_are_slower_if_all_processes_are_and_not_if_one_is() {
-        let run = |times: [f64; 3], requests| {
-            (
-                BTreeMap::from_iter(["etcd", "gateway", "kube-apiserver"].into_iter().zip(times)),
-                requests,
-            )
+        let run = |seconds: [f64; 3], acknowledged| CpuUse {
+            seconds_by_process: ["etcd", "gateway", "kube-apiserver"]
+                .into_iter()
+                .zip(seconds)
+                .collect(),
+            acknowledged,
         };
-        let usual = || run([0.7, 0.2, 2.0], 300.0);
-        let found = slower_processors([usual(), run([1.0, 0.3, 2.6], 300.0)]).unwrap();
-        assert!(found.explains(Trend::Worse) && !found.explains(Trend::Better));
-        assert!(found.why.contains("at least 1.30 times"), "{}", found.why);
-        let longer = cpu_slowdown(std::slice::from_ref(&found)).unwrap();
+        let usual = run([0.7, 0.2, 2.0], 300);
+        let found = slower_cpu(&usual, &run([1.0, 0.3, 2.6], 300)).unwrap();
+        assert!(found.explains_trend(Trend::Worse) && !found.explains_trend(Trend::Better));
+        assert!(found.describe().contains("at least 1.30 times"), "{}", found.describe());
+        let longer = cpu_slowdown(&[found]).unwrap();
         assert!((1.3 / longer - 1.0).abs() < 0.01 && 2.6 / longer > 1.9);
         // Twice as many requests take twice as long.
-        assert_eq!(slower_processors([usual(), run([1.4, 0.4, 4.0], 600.0)]), None);
+        assert_eq!(slower_cpu(&usual, &run([1.4, 0.4, 4.0], 600)), None);
         // A tenth of the requests, and the same idle work.
-        assert_eq!(slower_processors([usual(), run([0.2, 0.1, 0.5], 30.0)]), None);
+        assert_eq!(slower_cpu(&usual, &run([0.2, 0.1, 0.5], 30)), None);
         // If only the gateway is slower, the software is the cause.
-        assert_eq!(slower_processors([usual(), run([0.7, 0.6, 2.0], 300.0)]), None);
-        let faster = slower_processors([run([1.0, 0.3, 2.6], 300.0), usual()]).unwrap();
-        assert!(faster.explains(Trend::Better) && !faster.explains(Trend::Worse));
+        assert_eq!(slower_cpu(&usual, &run([0.7, 0.6, 2.0], 300)), None);
+        let faster = slower_cpu(&run([1.0, 0.3, 2.6], 300), &usual).unwrap();
+        assert!(faster.explains_trend(Trend::Better) && !faster.explains_trend(Trend::Worse));
     }
 }

@@ -24,7 +24,8 @@ use serde::{Deserialize, Serialize};
 use self::candidates::{Candidate, Selection};
 pub use self::limit::Limit;
 use self::limit::limits;
-pub(crate) use self::machine::{depends_on_speed, is_other_machine, was_busy, was_busy_in};
+pub(crate) use self::machine::is_other_machine;
+use crate::claims::speed::depends_on_speed;
 use crate::differences::conditions::{Cause, differing};
 use crate::findings::results::{RunResults, paired};
 use crate::findings::tone::Tone;
@@ -53,6 +54,20 @@ pub struct Changes {
     /// Numbers that kab could not compare, or only roughly.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub not_compared: Vec<NotCompared>,
+    /// Each number that was compared, whether it changed or not.
+    #[serde(skip)]
+    pub all_numbers: Vec<ComparedNumber>,
+}
+
+/// The values of one number in A and in B.
+#[derive(Debug, Clone, PartialEq)]
+pub struct ComparedNumber {
+    pub run: String,
+    pub system: String,
+    pub cell: String,
+    pub what: String,
+    pub a: Number,
+    pub b: Number,
 }
 
 /// A number whose change kab may have missed.
@@ -91,6 +106,8 @@ pub enum Gap {
     CpuSpeed,
     /// The number has changed, but kab does not know which direction is better.
     NoDirection,
+    /// The number has changed, and kab has guessed which direction is better.
+    AssumedDirection,
 }
 
 /// How much of one system in one run was compared.
@@ -233,6 +250,7 @@ pub fn changes(a: &[RunResults], b: &[RunResults]) -> Option<Changes> {
     for (run, system) in candidates.iter().map(Candidate::run_and_system) {
         counters(&mut compared, run, system).numbers += 1;
     }
+    let all_numbers = candidates.iter().map(Candidate::values).collect();
     numbers.extend(candidates.into_iter().filter_map(|one| one.change(all)));
     numbers.sort_by_key(|change| (change.trend, change.machine.is_some(), !change.headline));
     let regression = verdicts.iter().any(VerdictChange::is_regression)
@@ -246,6 +264,7 @@ pub fn changes(a: &[RunResults], b: &[RunResults]) -> Option<Changes> {
         compared,
         unmatched: unmatched(a, b, &pairs),
         not_compared,
+        all_numbers,
     })
 }
 
@@ -304,7 +323,8 @@ fn verdict_change(
         let slowdowns = machine::slowdowns(earlier.cell(&b.cell)?, run.cell(&b.cell)?);
         machine::explanation(&slowdowns, trend)
     };
-    let may_be_the_machine = trend != Trend::Changed && claim.is_some_and(depends_on_speed);
+    let may_be_the_machine =
+        trend != Trend::Changed && claim.is_some_and(|claim| depends_on_speed(claim, &run.record));
     Some(VerdictChange {
         run: run.name.clone(),
         system: b.system.clone(),

@@ -46,7 +46,8 @@ pub const RULES: [&str; 7] = [
      the result of a search: more than 50 %.",
     "On another or a slower machine, the ratio to a control counts instead: PostgreSQL in the same run, or else \
      another matrix cell. It must rise by 70 % for the CPU time per request, and triple for other times.",
-    "Another CPU or disk does not explain a large change by a factor of 10, unless the disk changed by a third of that factor.",
+    "The machine explains a change up to a factor of 10. A slower disk, or less free CPU time, also explains three times its \
+     own factor. Nothing explains a fall to 0.",
 ];
 
 /// How a number was obtained, which selects the test.

@@ -46,12 +46,14 @@ pub struct CheckedHistory {
     #[schemars(transform = Measure::Hidden)]
     pub limitation: Option<Limitation>,
     /// None if operations are missing.
+    #[schemars(transform = Measure::Higher)]
     pub availability: Option<Availability>,
 }
 
 /// The requests of a history. A LIST counts once with all its pages; watches do not count.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HistoryOps {
+    #[schemars(transform = Measure::Total)]
     pub sent: u64,
     /// With a response about the data, including 404 and 409.
     pub checked: u64,

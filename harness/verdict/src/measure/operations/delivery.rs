@@ -18,19 +18,25 @@ use crate::values::distribution::{Sorted, Summary, summarise};
 #[serde(rename_all = "camelCase")]
 pub struct Delivery {
     /// Number of subscribers.
+    #[schemars(transform = Measure::Total)]
     pub subscribers: u64,
     /// Acknowledged writes.
+    #[schemars(transform = Measure::Higher)]
     pub acknowledged: u64,
     /// Expected notifications: acknowledged writes x subscribers.
+    #[schemars(transform = Measure::Total)]
     pub expected: u64,
     /// Of these, received at least once.
+    #[schemars(transform = Measure::Higher)]
     pub delivered: u64,
     /// Of these, not received by the end of the run.
+    #[schemars(transform = Measure::Lower)]
     pub lost: u64,
     /// The first writes with a lost notification.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub first_lost: Vec<Loss>,
     /// Received beyond the first, for the same write and subscriber.
+    #[schemars(transform = Measure::Lower)]
     pub duplicated: u64,
     /// Received for writes that were never acknowledged.
     pub unacknowledged: u64,

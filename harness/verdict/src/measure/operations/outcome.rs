@@ -20,6 +20,7 @@ use crate::values::value::{Nanos, Nanoseconds};
 pub struct Ops {
     /// Number of scheduled operations that the step recorded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Total)]
     pub scheduled: Option<u64>,
     /// Number of operations in the operation log.
     #[schemars(transform = Measure::Hidden)]
@@ -28,18 +29,22 @@ pub struct Ops {
     #[schemars(transform = Measure::Hidden)]
     pub unrecorded: u64,
     /// Handed to the transport.
+    #[schemars(transform = Measure::Total)]
     pub sent: u64,
     /// Acknowledged.
+    #[schemars(transform = Measure::Higher)]
     pub ok: u64,
     /// Acknowledged writes that changed nothing, so that etcd stored nothing and no watcher got an event.
     #[serde(default)]
     pub unchanged: u64,
     /// Certainly not applied.
+    #[schemars(transform = Measure::Lower)]
     pub failed: u64,
     /// Perhaps applied.
+    #[schemars(transform = Measure::Lower)]
     pub indeterminate: u64,
     /// Dropped, because too many requests were in flight.
-    #[schemars(transform = Measure::Renamed("dropped"))]
+    #[schemars(transform = Measure::Renamed("dropped"), transform = Measure::Lower)]
     pub missed: u64,
 }
 
@@ -54,7 +59,7 @@ pub struct RateOfOps {
     pub intended: f64,
     /// Operations sent, divided by the scheduled duration, or by the time until the last send if
     /// that is longer.
-    #[schemars(transform = Measure::Rate)]
+    #[schemars(transform = Measure::Rate, transform = Measure::Higher)]
     pub achieved: f64,
     /// Whether it was a closed loop, so that neither rate describes a schedule.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

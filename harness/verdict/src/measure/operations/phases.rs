@@ -17,8 +17,10 @@ pub struct Phase {
     #[schemars(transform = Measure::Hidden)]
     pub name: String,
     /// Acknowledged writes.
+    #[schemars(transform = Measure::Total)]
     pub expected: u64,
     /// Writes after which the condition never became true.
+    #[schemars(transform = Measure::Lower)]
     pub lost: u64,
     /// From the write's scheduled start until the condition was true.
     pub lag: Summary,

@@ -2,8 +2,9 @@
 //! writes that were stored anyway.
 
 use kab_evidence::join::{OpIndex, StoredOps, Trace};
+use kab_evidence::measure::Measure;
 use kab_evidence::oplog::{OpKind, Outcome};
-use kab_evidence::record::CellRecord;
+use kab_evidence::record::{CellRecord, StepOutcome};
 use kab_evidence::results::CheckResults;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -15,10 +16,13 @@ use crate::measure::loss::Loss;
 #[serde(rename_all = "camelCase")]
 pub struct Stored {
     /// Acknowledged writes, which should all be stored.
+    #[schemars(transform = Measure::Total)]
     pub expected: u64,
     /// Of these, found in the store.
+    #[schemars(transform = Measure::Higher)]
     pub present: u64,
     /// Of these, missing from the store.
+    #[schemars(transform = Measure::Lower)]
     pub missing: u64,
     /// The first of these.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -26,21 +30,32 @@ pub struct Stored {
     /// Writes with an unknown outcome that are in the store.
     pub indeterminate_present: u64,
     /// Failed writes that are in the store, although they were rejected.
+    #[schemars(transform = Measure::Lower)]
     pub failed_present: u64,
 }
 
-/// Returns what the last `check` of `step` found. The lists of other checks must not count, because an object can be lost
-/// between two of them.
+/// Returns what the last `check` of `step` found, or `None` if it could not read. The lists of other checks must not count,
+/// because an object can be lost between two of them.
 pub(crate) fn found_by_check(cell: &CellRecord, step: &str, store: &StoredOps) -> Option<OpIndex> {
-    let checks = cell
-        .steps
-        .iter()
-        .filter_map(|step| Some((step.ended?, step.results_of::<CheckResults>()?)));
-    let mut checks = Vec::from_iter(checks);
-    checks.sort_by_key(|(ended, _)| *ended);
-    let last = checks.iter().rposition(|(_, check)| check.stored.as_deref() == Some(step))?;
-    let skipped: usize = checks[..last].iter().filter_map(|(_, check)| check.entities).sum();
-    let lines = store.iter().skip(skipped).take(checks[last].1.entities.unwrap_or(usize::MAX));
+    let mut steps = Vec::from_iter(&cell.steps);
+    steps.sort_by_key(|step| step.ended);
+    // The file has the lists of all checks, in the order in which they ended.
+    let mut skipped = 0;
+    let mut last = None;
+    for other in steps {
+        let Some(check) = other.results_of::<CheckResults>() else { continue };
+        if check.may_cover(step) {
+            match cell.outcome_of(other) {
+                StepOutcome::Done => last = Some((skipped, check.entities)),
+                StepOutcome::Unreadable { .. } => last = None,
+                // Such a cell gives no good news, but a loss that an earlier check found still counts.
+                StepOutcome::Cancelled => {}
+            }
+        }
+        skipped += check.entities.unwrap_or(0);
+    }
+    let (first_line, count) = last?;
+    let lines = store.iter().skip(first_line).take(count.unwrap_or(usize::MAX));
     Some(lines.flatten().copied().collect())
 }
 

@@ -3,6 +3,7 @@
 
 use cel::common::ast::{Expr, operators};
 use cel::{Program, Value as Cel};
+use kab_evidence::kinds::StepVerb;
 use kab_scenario::condition::context;
 use kab_scenario::measure::{is_arithmetic, number};
 use kab_scenario::model::{Claim, Headline, HeadlineUnit, remedy_of};
@@ -63,7 +64,9 @@ impl Number {
             (number.text, number.unit) = (value.to_string(), value.unit());
         }
         let value = |path: &str| paths.get(path).or_else(|| computed(&paths, path));
-        if let Some(total) = headline.of.as_deref().and_then(value) {
+        if let Some(total) = headline.of.as_deref().and_then(value)
+            && of.watch.as_ref().is_none_or(|watch| watch.unchecked_beside(path).is_none())
+        {
             let part = number.text.split(" of ").next().unwrap_or_default();
             number.text = format!("{part} of {total}");
         }
@@ -92,6 +95,10 @@ impl Number {
             },
             ..Self::default()
         };
+        if let Some(events) = of.watch.as_ref().and_then(|watch| watch.unchecked_beside(path)) {
+            number.text =
+                format!("{} ({} did not arrive)", number.text, grouped(events.unchecked()));
+        }
         if let Some(text) = beyond_deadline(path, &value, of) {
             (number.text, number.is_beyond_deadline) = (text, true);
         } else if let Some((low, high)) = end("low").zip(end("high")) {
@@ -165,7 +172,8 @@ fn text(path: &str, value: &Value, of: &CellMeasurements, paths: &Paths) -> Stri
     let is_boundary = |step: &&crate::measure::step_results::RecordedResults| {
         path.strip_prefix(&step.step).is_some_and(|rest| rest.starts_with('.'))
     };
-    let is_boundary = of.found.iter().find(is_boundary).is_some_and(|step| step.verb == "boundary");
+    let is_boundary =
+        of.found.iter().find(is_boundary).is_some_and(|step| step.verb == StepVerb::Boundary);
     match value {
         Value::Count(count) => match total_paths(path).iter().find_map(|path| paths.get(path)) {
             Some(Value::Count(whole)) if whole >= *count => {

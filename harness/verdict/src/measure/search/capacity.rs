@@ -5,10 +5,11 @@
 
 use kab_evidence::capacity::{CapacityRecord, ProbeRecord, ProbeResult};
 use kab_evidence::clock::Mono;
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::{CellRecord, StepRecord};
 use kab_evidence::results::{LoadResults, SearchResults};
 
-use crate::measure::measurements::{Capacity, PROBE, StepMeasurements};
+use crate::measure::measurements::{Capacity, StepMeasurements};
 use crate::measure::search::objective::{Objective, ProbeOutcome};
 
 /// Returns the result that a `search` step recorded, or `None` if it ran no probe.
@@ -87,7 +88,7 @@ fn disagreement(
 pub(crate) fn probe_step(name: &str, counted_from: Mono, scheduled: u64) -> StepRecord {
     StepRecord {
         name: name.to_owned(),
-        verb: PROBE.to_owned(),
+        verb: StepVerb::Probe,
         started: counted_from,
         ended: Some(counted_from),
         results: LoadResults { scheduled: Some(scheduled), ..Default::default() }.into(),

@@ -77,6 +77,10 @@ impl Objective {
         }
         let paths = Paths::unprefixed(probe);
         match self.condition.evaluate(&paths) {
+            // A server that is down rejects connections within any objective for the response time.
+            Truth::True if ops.ok == 0 => ProbeOutcome::Failed(
+                "no operation was acknowledged".to_owned() + &failures_by_class(probe),
+            ),
             Truth::True if self.condition.uses_data(&paths) => ProbeOutcome::Passed,
             Truth::True => {
                 ProbeOutcome::Invalid("the objective uses no measurement that has data".into())

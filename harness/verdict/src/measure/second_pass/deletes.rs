@@ -18,11 +18,15 @@ use crate::measure::loss::Loss;
 use crate::measure::measurements::{CellMeasurements, Deletes};
 use crate::measure::step_setup::subscribers_before;
 
-struct AcknowledgedDelete {
-    op: OpId,
-    step: String,
-    uid: Option<String>,
-    sent: Mono,
+pub(crate) struct AcknowledgedDelete {
+    pub op: OpId,
+    pub step: String,
+    pub name: Option<String>,
+    pub uid: Option<String>,
+    /// Only a response with the object has one, as after a delete that waits for a finalizer.
+    pub revision: Option<u64>,
+    pub sent: Mono,
+    pub done: Mono,
 }
 
 impl CellMeasurements {
@@ -34,13 +38,10 @@ impl CellMeasurements {
         cell: &CellRecord,
         joined: &Joined,
     ) -> Result<(), JsonlError> {
-        let deleted = |trace: &kab_evidence::join::Trace| {
-            trace.kind == OpKind::Delete && trace.outcome == Outcome::Ok
-        };
-        if !joined.traces.iter().any(deleted) {
+        let deleted = acknowledged(folder, joined)?;
+        if deleted.is_empty() {
             return Ok(());
         }
-        let deleted = acknowledged(folder)?;
         let by_uid = receipts(folder, joined)?;
         for step in &mut self.steps {
             let subscribers = subscribers_before(cell, &step.name);
@@ -73,7 +74,17 @@ impl CellMeasurements {
 
 /// Reads the acknowledged deletes. If a response has no UID, uses that of the last object created
 /// with the same key.
-fn acknowledged(folder: &CellFolder) -> Result<Vec<AcknowledgedDelete>, JsonlError> {
+pub(crate) fn acknowledged(
+    folder: &CellFolder,
+    joined: &Joined,
+) -> Result<Vec<AcknowledgedDelete>, JsonlError> {
+    if !joined
+        .traces
+        .iter()
+        .any(|trace| trace.kind == OpKind::Delete && trace.outcome == Outcome::Ok)
+    {
+        return Ok(Vec::new());
+    }
     let mut created: HashMap<String, String> = HashMap::new();
     let mut deleted = Vec::new();
     for file in kab_evidence::join::oplog_files(folder)? {
@@ -90,9 +101,10 @@ fn acknowledged(folder: &CellFolder) -> Result<Vec<AcknowledgedDelete>, JsonlErr
             }
         })?;
     }
-    let resolve = |OpRecord { op, step, key, uid, sent, .. }| {
-        let uid = uid.or_else(|| created.get(&key?).cloned());
-        Some(AcknowledgedDelete { op, step, uid, sent: sent? })
+    let resolve = |OpRecord { op, step, key, uid, rv, sent, done, .. }| {
+        let uid = uid.or_else(|| created.get(key.as_ref()?).cloned());
+        let revision = rv.and_then(|rv| rv.parse().ok());
+        Some(AcknowledgedDelete { op, step, name: key, uid, revision, sent: sent?, done: done? })
     };
     Ok(deleted.into_iter().filter_map(resolve).collect())
 }

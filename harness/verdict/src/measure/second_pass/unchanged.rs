@@ -8,6 +8,7 @@ use std::collections::{HashMap, HashSet};
 use kab_evidence::folder::CellFolder;
 use kab_evidence::join::{Joined, oplog_files};
 use kab_evidence::jsonl::{self, JsonlError};
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::oplog::{OpKind, OpRecord, Outcome};
 use kab_evidence::record::CellRecord;
 use kab_evidence::results::EtcdResults;
@@ -68,7 +69,7 @@ fn was_restored(cell: &CellRecord, revision: u64, earlier: &OpRecord, later: &Op
     between.any(|step| match step.results_of::<EtcdResults>() {
         Some(etcd) => etcd.revision < revision,
         // In PostgreSQL, each update gets a new revision, so only a restore can repeat one.
-        None => step.verb == "servers",
+        None => step.verb == StepVerb::Servers,
     })
 }
 

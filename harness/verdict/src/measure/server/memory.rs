@@ -1,6 +1,7 @@
 //! Measures the servers that have a memory limit. Unlike other measurements of a process, these survive its restarts.
 
 use kab_evidence::clock::Mono;
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::measure::Measure;
 use kab_evidence::process::has_memory_limit;
 use kab_evidence::record::CellRecord;
@@ -19,12 +20,14 @@ pub struct Memory {
     #[schemars(transform = Measure::Bytes)]
     pub limit: u64,
     /// Peak memory (RSS) of the largest server, across its restarts.
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub peak: u64,
     /// How often a server was killed because it exceeded the limit.
+    #[schemars(transform = Measure::Lower)]
     pub kills: u64,
     /// How many of these kills came before the first `fault` step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Lower)]
     pub kills_before_fault: Option<u64>,
 }
 
@@ -41,7 +44,7 @@ impl Memory {
         let readings = readings.flat_map(|series| &series.points);
         let inside = readings.filter(|reading| (from..=to).contains(&reading.at));
         let kills = cell.memory_kills.iter().filter(|at| (from..=to).contains(at));
-        let fault = cell.steps.iter().find(|step| step.verb == "fault");
+        let fault = cell.steps.iter().find(|step| step.verb == StepVerb::Fault);
         let early = kills.clone().filter(|at| fault.is_none_or(|fault| **at < fault.started));
         Some(Self {
             kills_before_fault: Some(early.count() as u64),

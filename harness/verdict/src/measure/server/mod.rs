@@ -25,6 +25,9 @@ use crate::values::value::{Nanos, to_count};
 pub(crate) const APISERVER: &str = "kube-apiserver";
 pub(crate) const ETCD: &str = "etcd";
 
+const WAL_FSYNC: &str = "etcd_disk_wal_fsync_duration_seconds";
+const BACKEND_COMMIT: &str = "etcd_disk_backend_commit_duration_seconds";
+
 /// Server metrics over a period.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -62,6 +65,10 @@ pub struct Servers {
     /// Commits of etcd's database.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backend_commit: Option<Observed>,
+    /// If etcd has several members, the one with the slowest syncs. `walFsync` and `backendCommit` describe it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Hidden)]
+    pub slowest_member: Option<String>,
     /// etcd's database.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub db: Option<Database>,
@@ -80,23 +87,25 @@ pub struct Process {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cpu_per_ok: Option<Nanos>,
     /// Mean number of CPU cores used.
-    #[schemars(transform = Measure::Cores)]
+    #[schemars(transform = Measure::Cores, transform = Measure::Lower)]
     pub cores: f64,
     /// Peak memory (RSS), in bytes.
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub resident_peak: u64,
     /// Peak number of open files and sockets.
+    #[schemars(transform = Measure::Lower)]
     pub open_files_peak: u64,
     /// Bytes written to disk.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub written: Option<u64>,
     /// Peak size of the Go heap, in bytes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub heap_peak: Option<u64>,
     /// Peak number of goroutines.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Lower)]
     pub goroutines_peak: Option<u64>,
 }
 
@@ -109,6 +118,7 @@ pub struct Apf {
     /// Rejected requests.
     pub rejected: u64,
     /// Peak number of queued requests.
+    #[schemars(transform = Measure::Lower)]
     pub queue_peak: u64,
     /// Peak number of seats in use.
     pub seats_peak: u64,
@@ -124,8 +134,10 @@ pub struct Requests {
     /// All of them.
     pub total: u64,
     /// Responses with status 429.
+    #[schemars(transform = Measure::Lower)]
     pub too_many: u64,
     /// Responses with status 5xx.
+    #[schemars(transform = Measure::Lower)]
     pub server_errors: u64,
     /// Duration of POST, PUT, PATCH, APPLY and DELETE requests in the API server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -141,6 +153,7 @@ pub struct Webhook {
     /// Requests that they rejected, or that were rejected because they failed.
     pub rejected: u64,
     /// Requests that were admitted although the webhook failed.
+    #[schemars(transform = Measure::Lower)]
     pub failed_open: u64,
 }
 
@@ -162,6 +175,7 @@ pub struct WatchCache {
     /// Peak number of open watches.
     pub open_peak: u64,
     /// Watches that the server ended because their reader was too slow.
+    #[schemars(transform = Measure::Lower)]
     pub terminated: u64,
     /// Events sent, over all watches.
     pub events_sent: u64,
@@ -178,20 +192,20 @@ pub struct WatchCache {
 #[serde(rename_all = "camelCase")]
 pub struct Database {
     /// Its size on disk at the end, in bytes.
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub size: u64,
     /// By how much that grew; negative after a defragmentation.
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub growth: i64,
     /// How much of it is in use at the end, in bytes.
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub in_use: u64,
     /// By how much that grew; negative after a compaction.
-    #[schemars(transform = Measure::Bytes)]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub in_use_growth: i64,
     /// Size on disk as a share of the quota at which etcd rejects writes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(transform = Measure::Share)]
+    #[schemars(transform = Measure::Share, transform = Measure::Lower)]
     pub quota_used: Option<f64>,
 }
 
@@ -204,6 +218,7 @@ pub struct Scrapes {
     /// Responses of etcd.
     pub etcd: u64,
     /// Failed scrapes of either server.
+    #[schemars(transform = Measure::Lower)]
     pub failed: u64,
     /// CPU time that kab used to read the responses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -221,6 +236,13 @@ pub fn servers(all: &SeriesStore, from: Mono, to: Mono, ok: u64) -> Option<Serve
     let observed = |of: &str, metric: &str, span: Option<Span>| {
         observed(all, of, metric, span?, |_| true).filter(|observed| observed.count > 0)
     };
+    let of_member = |member: &str, metric| observed(member, metric, all.scraped(member, from, to));
+    let members: Vec<_> =
+        all.processes().filter(|process| !all.get(process, WAL_FSYNC).is_empty()).collect();
+    let slowest = members.iter().copied().max_by_key(|member| {
+        [WAL_FSYNC, BACKEND_COMMIT].map(|metric| of_member(member, metric)?.mean)
+    });
+    let slowest = slowest.unwrap_or(ETCD);
     Some(Servers {
         apiserver: process(all, APISERVER, from, to, ok),
         etcd: process(all, ETCD, from, to, ok),
@@ -231,8 +253,9 @@ pub fn servers(all: &SeriesStore, from: Mono, to: Mono, ok: u64) -> Option<Serve
         lists: api.and_then(|span| lists(all, span)),
         watch: api.and_then(|span| watch(all, span)),
         etcd_requests: observed(APISERVER, "etcd_request_duration_seconds", api),
-        wal_fsync: observed(ETCD, "etcd_disk_wal_fsync_duration_seconds", etcd),
-        backend_commit: observed(ETCD, "etcd_disk_backend_commit_duration_seconds", etcd),
+        wal_fsync: of_member(slowest, WAL_FSYNC),
+        backend_commit: of_member(slowest, BACKEND_COMMIT),
+        slowest_member: (members.len() > 1).then(|| slowest.to_owned()),
         db: etcd.and_then(|span| database(all, span)),
         scrapes: scrapes(all, from, to),
     })

@@ -97,8 +97,8 @@ pub fn over_time(store: &SeriesStore, cell: &CellRecord) -> Option<OverTime> {
         memory: lines(processes().map(|of| from.gauge(of, of, "resident_bytes", |_| true))),
         apf: from.apf(),
         disk: lines([
-            from.p99("log synced", "etcd_disk_wal_fsync_duration_seconds"),
-            from.p99("database committed", "etcd_disk_backend_commit_duration_seconds"),
+            from.p99("log synced", super::WAL_FSYNC),
+            from.p99("database committed", super::BACKEND_COMMIT),
         ]),
         db: lines([
             from.gauge("on disk", ETCD, "etcd_mvcc_db_total_size_in_bytes", |_| true),

@@ -14,6 +14,7 @@ use kab_evidence::watch::{EXPIRED, Revision, WatchClient, WatchGroup, WatchLine,
 
 use super::counts::{EventCounts, Streams};
 use super::cross_kind::across;
+use super::deletes::{Deletes, Missed};
 use super::files::WatchFile;
 use super::guarantee::{Guarantee, GuaranteeResult, Tally};
 use super::history::{ChangeIndex, History, LoggedWrites};
@@ -23,6 +24,7 @@ use super::rollback::Objects;
 use super::state::{Fault, WatcherState};
 use super::{Rollback, Watch, WatchedGroup};
 use crate::measure::loss::{Loss, MAX_EXAMPLES};
+use crate::measure::second_pass::deletes::acknowledged;
 use crate::values::distribution::Summary;
 use crate::values::value::Nanos;
 
@@ -46,20 +48,27 @@ pub(super) fn check(
     for file in files {
         by_path.entry((&file.group.path, file.group.has_selector)).or_default().push(file);
     }
+    let deletes =
+        acknowledged(folder, joined)?.into_iter().map(|delete| (delete.op, delete)).collect();
     let logged: BTreeMap<&str, LoggedWrites<'_>> = by_path
         .iter()
         .map(|((path, _), files)| {
-            (*path, LoggedWrites::of(joined, |trace| wrote(trace, &files[0].group)))
+            (*path, LoggedWrites::of(joined, &deletes, |trace| wrote(trace, &files[0].group)))
         })
         .collect();
-    let histories: BTreeMap<_, History> = by_path
+    let tolerance = clock_error.unwrap_or_default();
+    let histories: BTreeMap<_, (History, Deletes<'_>)> = by_path
         .iter()
-        .filter_map(|(key, files)| Some((*key, History::of(files, logged.get(key.0)?))))
+        .filter_map(|(key, files)| {
+            let writes = logged.get(key.0)?;
+            let history = History::of(files, writes);
+            let deletes = Deletes::of(&writes.deletes, files, &history, tolerance);
+            Some((*key, (history, deletes)))
+        })
         .collect();
 
     let seen: HashSet<OpId> =
         files.iter().flat_map(|file| &file.events).filter_map(|event| event.op).collect();
-    let tolerance = clock_error.unwrap_or_default();
     let find = |objects: &Objects<'_>| {
         let find = |writes: &LoggedWrites<'_>| {
             Rollback::find(writes.acknowledged(), &seen, objects, tolerance)
@@ -79,8 +88,8 @@ pub(super) fn check(
         let mut sum = GroupTotals::default();
         for file in files {
             let key = (file.group.path.as_str(), file.group.has_selector);
-            if let Some(history) = histories.get(&key) {
-                Replay::new(file, history, &mut totals).add_to(&mut sum)?;
+            if let Some((history, deletes)) = histories.get(&key) {
+                Replay::new(file, history, deletes, &mut totals).add_to(&mut sum)?;
             }
         }
         let group = sum.finish(&files[0].group, &mut totals);
@@ -177,11 +186,14 @@ impl GroupTotals {
 struct Replay<'a> {
     file: &'a WatchFile,
     history: &'a History,
+    deletes: &'a Deletes<'a>,
     totals: &'a mut Totals,
     /// Maps the file's event numbers to indices in the history.
     indices: Vec<Option<ChangeIndex>>,
     lists: HashMap<u32, (Revision, HashSet<ChangeIndex>)>,
     states: Vec<WatcherState>,
+    /// One for each of `states`.
+    missed: Vec<Missed<'a>>,
     streams: Streams,
     lags: Latencies,
     outages: Outages,
@@ -189,16 +201,23 @@ struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    fn new(file: &'a WatchFile, history: &'a History, totals: &'a mut Totals) -> Self {
+    fn new(
+        file: &'a WatchFile,
+        history: &'a History,
+        deletes: &'a Deletes<'a>,
+        totals: &'a mut Totals,
+    ) -> Self {
         let indices = file.events.iter().map(|event| history.find(event)).collect();
         let watchers = u64::from(file.group.count);
         Self {
             file,
             history,
+            deletes,
             totals,
             indices,
             lists: HashMap::new(),
             states: Vec::new(),
+            missed: Vec::new(),
             streams: Streams { watchers, ..Streams::default() },
             lags: Latencies::default(),
             outages: Outages::default(),
@@ -215,12 +234,19 @@ impl<'a> Replay<'a> {
         if self.totals.rolled_back || self.file.group.has_selector {
             // The counts of delivered and missing events need increasing revisions, and watchers of all objects.
             self.states.clear();
+            self.missed.clear();
         }
         sum.account.add(&self.count_outcomes());
         let lost = self.states.iter().flat_map(WatcherState::missing).map(|(index, _)| index);
         let coalesced = self.states.iter().flat_map(|state| &state.first_coalesced);
         sum.first_lost.extend(self.history.losses(lost));
         sum.first_coalesced.extend(self.history.losses(coalesced.copied()));
+        if let Some(missed) = self.missed.iter().find(|missed| !missed.lost.is_empty()) {
+            sum.first_lost.extend(missed.lost.iter().map(|lost| lost.delete.as_loss()));
+        }
+        if let Some(missed) = self.missed.iter().find(|missed| !missed.coalesced.is_empty()) {
+            sum.first_coalesced.extend(missed.coalesced.iter().map(|delete| delete.as_loss()));
+        }
         sum.streams.add(&self.streams);
         sum.lags.merge(&self.lags);
         sum.outages.merge(self.outages);
@@ -246,6 +272,7 @@ impl<'a> Replay<'a> {
                 state.opened = true;
                 self.streams.opened += 1;
                 self.outages.opened(w, at);
+                self.missed[w as usize].opened(at);
             }
             WatchLine::Got { at, e, w } => {
                 for watcher in w {
@@ -280,6 +307,7 @@ impl<'a> Replay<'a> {
         let Some(state) = self.state(w) else { return };
         let receipt = state.receive(history, index, line);
         let first = if rolled_back { state.received.insert(index as usize) } else { receipt.first };
+        self.missed[w as usize].received(index, line, history, self.deletes);
         self.outages.received(w);
         self.totals.tally(Guarantee::Unique).checked += 1;
         self.totals.tally(Guarantee::Ordered).checked += u64::from(receipt.follows);
@@ -323,6 +351,9 @@ impl<'a> Replay<'a> {
         };
         let again = self.state(w).is_some_and(|l| !l.list(history, rv, |p| listed.contains(&p)));
         self.streams.relists += u64::from(again);
+        if let Some(missed) = self.missed.get_mut(w as usize) {
+            missed.listed(at, !again);
+        }
         self.outages.listed(w, at);
         self.lists.insert(list, (rv, listed));
     }
@@ -341,6 +372,7 @@ impl<'a> Replay<'a> {
         }
         for next in self.states.len()..=w as usize {
             self.states.push(WatcherState::new(Watcher::try_from(next).unwrap_or(w)));
+            self.missed.push(Missed::default());
         }
         self.states.get_mut(w as usize)
     }
@@ -350,16 +382,22 @@ impl<'a> Replay<'a> {
         let mut account = EventCounts::default();
         let history = self.history;
         let mut covered = 0;
-        for state in &self.states {
-            let of = state.account(history);
+        for (state, missed) in self.states.iter().zip(&mut self.missed) {
+            missed.finish(self.deletes);
+            let of = state.account(history, missed);
             let known = state.start().is_some_and(|from| history.acknowledged_from(from));
-            covered += if known { of.delivered + of.lost } else { 0 };
+            covered += if known || !missed.lost.is_empty() { of.delivered + of.lost } else { 0 };
             account.add(&of);
             self.streams.silent_watchers += u64::from(of.silent > 0);
             for (index, gap) in state.missing() {
                 let location = Location { file: self.file, history, state, line: gap.line };
                 let tally = self.totals.tallies.entry(gap.guarantee).or_default();
                 tally.record_violation(gap.line, || location.missing(index, gap));
+            }
+            for lost in &missed.lost {
+                let location = Location { file: self.file, history, state, line: lost.line };
+                let tally = self.totals.tallies.entry(Guarantee::Reliable).or_default();
+                tally.record_violation(lost.line, || location.lost_delete(lost));
             }
         }
         self.totals.tally(Guarantee::Reliable).checked += covered;

@@ -7,6 +7,8 @@ use kab_evidence::watch::StreamEnd;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::values::value::{grouped, pluralised};
+
 /// Expected events by outcome. A watcher should receive each change after the resourceVersion at
 /// which it started.
 ///
@@ -16,27 +18,34 @@ use serde::{Deserialize, Serialize};
 #[schemars(rename = "Account")]
 pub struct EventCounts {
     /// Expected events, over all watchers.
+    #[schemars(transform = Measure::Total)]
     pub expected: u64,
     /// Received as an event of a stream.
+    #[schemars(transform = Measure::Higher)]
     pub delivered: u64,
     /// Not received as an event, but as the state of an object in a later list.
+    #[schemars(transform = Measure::Lower)]
     pub relisted: u64,
     /// Not received: a later list skipped it, because the object had changed again or
     /// was deleted.
     pub coalesced: u64,
     /// Not received, because the server or the network ended the stream and the watcher did not
     /// resume.
+    #[schemars(transform = Measure::Lower)]
     pub cut_off: u64,
     /// Not received when the watcher was stopped, like all later events: it could have
     /// arrived later.
+    #[schemars(transform = Measure::Lower)]
     pub pending: u64,
     /// Not received by a watcher whose streams never delivered an event or a bookmark. They may
     /// have been pending, but nothing shows it.
     #[serde(default)]
     pub silent: u64,
     /// Never received, though the stream went past it.
+    #[schemars(transform = Measure::Lower)]
     pub lost: u64,
     /// Received beyond the first time. Not part of the sum.
+    #[schemars(transform = Measure::Lower)]
     pub duplicated: u64,
 }
 
@@ -51,6 +60,25 @@ impl EventCounts {
         self.silent += other.silent;
         self.lost += other.lost;
         self.duplicated += other.duplicated;
+    }
+
+    /// Counts the events that did not arrive, and of which kab does not know whether they would have.
+    pub const fn unchecked(&self) -> u64 {
+        self.cut_off + self.pending + self.silent
+    }
+
+    /// Says why these events did not arrive, as a clause.
+    pub fn describe_unchecked(&self) -> Option<String> {
+        let causes = [
+            (self.cut_off, "the watcher was disconnected"),
+            (self.pending, "the run ended first"),
+            (self.silent, "the watcher never received anything"),
+        ];
+        let causes = causes.into_iter().filter(|(count, _)| *count > 0);
+        let causes: Vec<_> =
+            causes.map(|(count, cause)| format!("for {}, {cause}", grouped(count))).collect();
+        let events = pluralised(self.unchecked(), "event");
+        (!causes.is_empty()).then(|| format!("{events} did not arrive ({})", causes.join("; ")))
     }
 
     /// Returns true if the outcomes add up to `expected`.
@@ -71,25 +99,33 @@ impl EventCounts {
 #[serde(rename_all = "camelCase")]
 pub struct Streams {
     /// Watchers that were to be started.
+    #[schemars(transform = Measure::Total)]
     pub watchers: u64,
     /// Of these, with at least one stream that was opened.
+    #[schemars(transform = Measure::Higher)]
     pub opened_watchers: u64,
     /// Of these, watchers that expected events but never received anything.
     #[serde(default)]
+    #[schemars(transform = Measure::Lower)]
     pub silent_watchers: u64,
     /// Streams opened.
     pub opened: u64,
     /// Requests for a stream after a watcher's first.
+    #[schemars(transform = Measure::Lower)]
     pub reconnects: u64,
     /// Lists, or initial states, after a watcher's first.
+    #[schemars(transform = Measure::Lower)]
     pub relists: u64,
     /// Lists that failed.
+    #[schemars(transform = Measure::Lower)]
     pub failed_lists: u64,
     /// Responses and events with status 410: the resourceVersion is too old.
+    #[schemars(transform = Measure::Lower)]
     pub expired: u64,
     /// Bookmarks received.
     pub bookmarks: u64,
     /// Streams that ended although their watcher did not close them.
+    #[schemars(transform = Measure::Lower)]
     pub ended_early: u64,
     /// Ended streams, by cause.
     #[schemars(transform = Measure::Hidden)]

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::{self, JsonlError};
+use kab_evidence::measure::Measure;
 use kab_evidence::watch::{Revision, WatchLine, Watcher};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -27,6 +28,7 @@ pub struct CrossKindOrder {
     /// Received events.
     pub received: u64,
     /// Events that arrived after a newer event of another kind.
+    #[schemars(transform = Measure::Lower)]
     pub inverted: u64,
     /// The longest time by which a newer event came first.
     pub longest: Nanos,

@@ -3,9 +3,11 @@
 //!
 //! A receipt is a line that says which watchers received which events, and when.
 
+use std::collections::HashMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::{self, JsonlError};
 use kab_evidence::watch::{ObjectChange, WatchGroup, WatchLine};
 
@@ -16,6 +18,8 @@ pub(super) struct WatchFile {
     pub group: WatchGroup,
     /// Indexed by the event number that receipts refer to.
     pub events: Vec<ObjectChange>,
+    /// When any watcher first received each event, by its number.
+    pub first_receipts: HashMap<u32, Mono>,
     /// True if the last line is incomplete.
     pub truncated: bool,
 }
@@ -39,14 +43,20 @@ pub(super) fn read(dir: &Path) -> Result<Vec<WatchFile>, JsonlError> {
 
 fn read_one(path: PathBuf) -> Result<Option<WatchFile>, JsonlError> {
     let (mut group, mut events) = (None, Vec::new());
+    let mut first_receipts = HashMap::new();
     let truncated = jsonl::for_each(&path, |line| match line {
         WatchLine::Group(found) => group = Some(found),
         WatchLine::Event(event) => events.push(event),
+        WatchLine::Got { at, e, .. } => {
+            for event in e {
+                first_receipts.entry(event).or_insert(at);
+            }
+        }
         _ => {}
     })?;
     // Events are normally numbered in file order.
     if events.iter().enumerate().any(|(n, event)| event.e as usize != n) {
         events.sort_by_key(|event| event.e);
     }
-    Ok(group.map(|group| WatchFile { path, group, events, truncated }))
+    Ok(group.map(|group| WatchFile { path, group, events, first_receipts, truncated }))
 }

@@ -9,8 +9,10 @@ use kab_evidence::join::{Joined, Trace};
 use kab_evidence::oplog::Outcome;
 use kab_evidence::watch::{ObjectChange, Revision};
 
+use super::deletes::LoggedDelete;
 use super::files::WatchFile;
 use crate::measure::loss::{Loss, MAX_EXAMPLES};
+use crate::measure::second_pass::deletes::AcknowledgedDelete;
 
 /// Position of a change in the history, which is sorted by revision and then UID.
 pub(super) type ChangeIndex = u32;
@@ -43,18 +45,27 @@ pub(super) struct LoggedWrites<'a> {
     by_op: HashMap<OpId, &'a Trace>,
     /// Number of acknowledged writes, without deletes.
     pub acknowledged: u64,
+    pub deletes: Vec<LoggedDelete<'a>>,
 }
 
 impl<'a> LoggedWrites<'a> {
     /// Collects the writes that `wrote` accepts.
-    pub fn of(joined: &'a Joined, wrote: impl Fn(&Trace) -> bool) -> Self {
-        // Deletes cannot be matched: the event carries the id of the previous write, and the
-        // response has no revision.
+    pub fn of(
+        joined: &'a Joined,
+        deletes: &'a HashMap<OpId, AcknowledgedDelete>,
+        wrote: impl Fn(&Trace) -> bool,
+    ) -> Self {
+        // The event of a delete carries the id of the previous write, so deletes are matched separately.
+        let deletes = joined.traces.iter().filter_map(|trace| {
+            let delete = deletes.get(&trace.op)?;
+            wrote(trace)
+                .then_some(LoggedDelete { delete, is_through_gateway: trace.gateway.is_some() })
+        });
         let all = joined.traces.iter().filter(|trace| trace.kind.has_payload());
         let all = all.filter(|trace| wrote(trace));
         let by_op: HashMap<_, _> = all.map(|trace| (trace.op, trace)).collect();
         let ok = by_op.values().filter(|trace| trace.outcome == Outcome::Ok).count();
-        Self { by_op, acknowledged: ok as u64 }
+        Self { by_op, acknowledged: ok as u64, deletes: deletes.collect() }
     }
 
     /// Returns the writes that succeeded, in no particular order.
@@ -77,9 +88,14 @@ impl History {
         changes.sort_by(|a, b| (a.rv, &a.uid).cmp(&(b.rv, &b.uid)));
         changes.dedup_by(|a, b| (a.rv, &a.uid) == (b.rv, &b.uid));
         let known: HashSet<Revision> = changes.iter().map(|change| change.rv).collect();
-        let unseen = writes.acknowledged().filter_map(|trace| Some((trace, trace.revision?.get())));
-        let unseen = unseen.filter(|(_, rv)| !known.contains(rv));
-        changes.extend(unseen.map(|(trace, rv)| Change::unseen(trace, rv)));
+        let unseen =
+            writes.acknowledged().filter_map(|trace| Some((trace.op, trace.revision?.get())));
+        let deletes = writes
+            .deletes
+            .iter()
+            .filter_map(|logged| Some((logged.delete.op, logged.delete.revision?)));
+        let unseen = unseen.chain(deletes).filter(|(_, rv)| !known.contains(rv));
+        changes.extend(unseen.map(|(op, rv)| Change::unseen(op, rv)));
         changes.sort_by(|a, b| (a.rv, &a.uid).cmp(&(b.rv, &b.uid)));
         changes.dedup_by(|a, b| (a.rv, &a.uid) == (b.rv, &b.uid));
         let mut history = Self { changes, last_acknowledged: None };
@@ -164,8 +180,7 @@ impl Change {
         }
     }
 
-    fn unseen(trace: &Trace, rv: Revision) -> Self {
-        let op = Some(trace.op);
-        Self { rv, uid: "".into(), name: None, op, intended: None }
+    fn unseen(op: OpId, rv: Revision) -> Self {
+        Self { rv, uid: "".into(), name: None, op: Some(op), intended: None }
     }
 }

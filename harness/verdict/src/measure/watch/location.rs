@@ -2,6 +2,7 @@
 
 use kab_evidence::watch::Revision;
 
+use super::deletes::LostDelete;
 use super::files::WatchFile;
 use super::guarantee::{Guarantee, Violation};
 use super::history::{ChangeIndex, History};
@@ -63,6 +64,16 @@ impl Location<'_> {
             _ => format!("never received, although {instead} was"),
         };
         self.violation(index, gap.stream, what)
+    }
+
+    pub fn lost_delete(&self, lost: &LostDelete<'_>) -> Violation {
+        let what = "a delete before this revision was never received".to_owned();
+        Violation {
+            rv: lost.instead,
+            name: lost.delete.name.clone(),
+            op: Some(lost.delete.op),
+            ..self.violation(ChangeIndex::MAX, self.state.asked, what)
+        }
     }
 
     fn violation(&self, index: ChangeIndex, stream: u32, what: String) -> Violation {

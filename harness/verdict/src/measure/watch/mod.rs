@@ -27,6 +27,7 @@ use serde::{Deserialize, Serialize};
 mod check;
 mod counts;
 mod cross_kind;
+mod deletes;
 mod files;
 mod guarantee;
 mod history;
@@ -65,9 +66,7 @@ pub struct Watch {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(transform = Measure::Hidden)]
     pub rollback: Option<Rollback>,
-    /// Acknowledged writes in the operation log, without deletes: the response to a
-    /// delete does not identify its event. Each watcher must receive a delete as soon as
-    /// one stream shows it.
+    /// Acknowledged writes in the operation log, without deletes.
     #[schemars(transform = Measure::Hidden)]
     pub acknowledged: u64,
     /// Of these, without a known resourceVersion and on no stream: their delivery is
@@ -154,6 +153,7 @@ pub struct Watched {
     /// Streams that ended unexpectedly during the step.
     pub ended: u64,
     /// Of these, how many needed a LIST before the next stream.
+    #[schemars(transform = Measure::Lower)]
     pub relisted: u64,
     /// Whether and when all watchers were current again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -192,6 +192,20 @@ impl Watch {
     pub(crate) fn drop_step_data(&mut self) {
         self.lag_by_step = BTreeMap::new();
         self.outages = Vec::new();
+    }
+
+    /// Returns the events of the watchers of a step, or of all watchers for `watch`.
+    pub fn account_of(&self, name: &str) -> Option<&EventCounts> {
+        match name {
+            "watch" => Some(&self.account),
+            step => Some(&self.groups.iter().find(|group| group.step == step)?.account),
+        }
+    }
+
+    /// Returns the counts if the measurement at `path` says that no event was lost, although some did not arrive.
+    pub fn unchecked_beside(&self, path: &str) -> Option<&EventCounts> {
+        let events = self.account_of(path.strip_suffix(".lost")?)?;
+        (events.lost == 0 && events.unchecked() > 0).then_some(events)
     }
 
     /// Returns the result for `guarantee`.

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::histogram::Latencies;
+use kab_evidence::measure::Measure;
 use kab_evidence::watch::{StreamEnd, Watcher};
 
 use schemars::JsonSchema;
@@ -21,6 +22,7 @@ const RESUME_NANOS: i64 = 1_000_000_000;
 #[serde(rename_all = "camelCase")]
 pub struct Recovery {
     /// Watchers that had no working watch at the end.
+    #[schemars(transform = Measure::Lower)]
     pub behind: u64,
     /// From the first disconnection until all watchers were current again; none if some never were.
     #[serde(default, skip_serializing_if = "Option::is_none")]

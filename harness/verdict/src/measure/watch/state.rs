@@ -11,6 +11,7 @@ use bit_set::BitSet;
 use kab_evidence::watch::{Revision, StreamEnd, Watcher};
 
 use super::counts::EventCounts;
+use super::deletes::Missed;
 use super::guarantee::Guarantee;
 use super::history::{ChangeIndex, History};
 use crate::measure::loss::MAX_EXAMPLES;
@@ -283,12 +284,15 @@ impl WatcherState {
     }
 
     /// Counts the expected events by outcome.
-    pub fn account(&self, history: &History) -> EventCounts {
+    pub fn account(&self, history: &History, deletes: &Missed<'_>) -> EventCounts {
         let Some(start) = self.start else { return EventCounts::default() };
-        let expected = u64::from(history.len().saturating_sub(start));
+        let unseen_deletes =
+            (deletes.lost.len() + deletes.coalesced.len()) as u64 + deletes.outstanding;
+        let expected = u64::from(history.len().saturating_sub(start)) + unseen_deletes;
         let delivered = self.seen.len() as u64;
-        let lost = self.missing.len() as u64;
-        let settled = delivered + lost + self.relisted + self.coalesced + self.skipped;
+        let lost = (self.missing.len() + deletes.lost.len()) as u64;
+        let coalesced = self.coalesced + deletes.coalesced.len() as u64;
+        let settled = delivered + lost + self.relisted + coalesced + self.skipped;
         let rest = expected.saturating_sub(settled);
         let (cut_off, silent, pending) =
             match (self.disconnected, self.opened && !self.has_received) {
@@ -300,7 +304,7 @@ impl WatcherState {
             expected,
             delivered,
             relisted: self.relisted,
-            coalesced: self.coalesced,
+            coalesced,
             cut_off: cut_off + self.skipped,
             pending,
             silent,

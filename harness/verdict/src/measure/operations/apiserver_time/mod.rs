@@ -24,7 +24,7 @@ pub struct ApiServerTime {
     /// Acknowledged writes whose request's span was found.
     pub count: u64,
     /// Their share of all acknowledged writes.
-    #[schemars(transform = Measure::Share)]
+    #[schemars(transform = Measure::Share, transform = Measure::Higher)]
     pub coverage: f64,
     /// Traced requests that started before the write was sent or after it was acknowledged: the
     /// clocks of the API server and kab disagree.

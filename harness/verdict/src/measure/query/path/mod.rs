@@ -11,12 +11,13 @@ mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::watch::WatchClient;
 use kab_scenario::measure::{Kind, ROOTS};
 use kab_scenario::measured;
 use serde_json::{Value as Json, json};
 
-use crate::measure::measurements::{CellMeasurements, PROBE, StepMeasurements};
+use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::measure::query::interval_end::IntervalEnd;
 use crate::measure::step_results::RecordedResults;
 use crate::values::value::{Nanos, Value};
@@ -48,18 +49,20 @@ impl Paths {
         for (all, group) in groups
             .filter(|(_, group)| group.client != WatchClient::Informer && is_wanted(&group.step))
         {
-            paths.verb(&group.step, "subscribe", &json!(view::Watchers::new(all, group)));
+            paths.verb(&group.step, &StepVerb::Subscribe, &json!(view::Watchers::new(all, group)));
         }
         // Probes are measured by their search; claims cannot name them.
-        for step in cell.steps.iter().filter(|step| step.verb != PROBE && is_wanted(&step.name)) {
+        for step in
+            cell.steps.iter().filter(|step| step.verb != StepVerb::Probe && is_wanted(&step.name))
+        {
             paths.step(step);
         }
         for of in cell.attempts.iter().filter(|attempts| is_wanted(&attempts.step)) {
             let all = view::WithResources::new(view::Request::new(of), cell, &of.step);
-            paths.verb(&of.step, "request", &json!(all));
+            paths.verb(&of.step, &StepVerb::Request, &json!(all));
         }
         for of in cell.histories.iter().filter(|history| is_wanted(&history.step)) {
-            paths.verb(&of.step, "history", &json!(view::History::new(of)));
+            paths.verb(&of.step, &StepVerb::History, &json!(view::History::new(of)));
         }
         for of in cell.found.iter().filter(|found| is_wanted(&found.step)) {
             let all = view::WithResources::new(&of.results, cell, &of.step);
@@ -83,10 +86,10 @@ impl Paths {
 
     /// Adds the measurements of a step that sends operations.
     fn step(&mut self, step: &StepMeasurements) {
-        if step.verb != "search" {
-            return self.verb(&step.name, "load", &json!(view::Step::new(step)));
+        if step.verb != StepVerb::Search {
+            return self.verb(&step.name, &StepVerb::Load, &json!(view::Step::new(step)));
         }
-        self.verb(&step.name, "search", &json!(view::Search::new(step)));
+        self.verb(&step.name, &StepVerb::Search, &json!(view::Search::new(step)));
         if step.capacity.as_ref().is_some_and(view::never_failed) {
             let limit = Value::PerSecond(f64::INFINITY);
             for name in ["failed", "broke"] {
@@ -96,8 +99,8 @@ impl Paths {
     }
 
     /// Adds the measurements that `verb` defines.
-    fn verb(&mut self, step: &str, verb: &str, json: &Json) {
-        if let Some(kind) = measured(verb) {
+    fn verb(&mut self, step: &str, verb: &StepVerb, json: &Json) {
+        if let Some(kind) = measured(verb.name()) {
             self.put(step, kind, Some(json));
         }
     }
@@ -170,6 +173,11 @@ impl Paths {
         changed
     }
 
+    /// Replaces a value, to ask what a claim would say then.
+    pub(crate) fn set(&mut self, path: &str, value: Value) {
+        self.0.insert(path.to_owned(), Some(value));
+    }
+
     /// Whether `path` names a measurement, with or without a value.
     pub fn is_measurement(&self, path: &str) -> bool {
         self.0.contains_key(path) || path.contains(".classes.")
@@ -231,7 +239,9 @@ fn value(kind: Kind, json: &Json) -> Option<Value> {
         Kind::Duration => Value::Duration(Nanos(json.as_i64()?)),
         Kind::Bool => Value::Flag(json.as_bool()?),
         Kind::Text => Value::Text(json.as_str()?.to_owned()),
-        Kind::Group(_) | Kind::Each(_) | Kind::Open | Kind::Old(_) => return None,
+        Kind::Group(_) | Kind::Each(_) | Kind::Open | Kind::Old(_) | Kind::Directed(..) => {
+            return None;
+        }
     })
 }
 

@@ -70,7 +70,7 @@ fn named<T: Clone>(parts: &mut Vec<T>, names: &[&str], set: fn(&mut T, &str)) {
 
 fn complete_step(verb: &str) -> StepMeasurements {
     let mut step: StepMeasurements = complete();
-    (step.name, step.verb) = ("a".to_owned(), verb.to_owned());
+    (step.name, step.verb) = ("a".to_owned(), verb.into());
     step.rate = step
         .rate
         .map(|rate| crate::measure::operations::outcome::RateOfOps { closed: false, ..rate });

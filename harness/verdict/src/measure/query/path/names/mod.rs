@@ -10,6 +10,7 @@ use std::fs;
 use kab_evidence::measure::Measure;
 use kab_evidence::results::{self, ApplyResults};
 use kab_scenario::measure::Kind;
+use kab_scenario::model::Better;
 use kab_scenario::renamed;
 use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, SchemaGenerator};
@@ -49,7 +50,9 @@ fn names() -> Names {
         ("request", generator.subschema_for::<WithResources<'_, Request<'_>>>()),
         ("apply", generator.subschema_for::<WithResources<'_, ApplyResults>>()),
     ];
-    let mut recorded = results::schemas(&mut generator);
+    let recorded = results::schemas(&mut generator).into_iter();
+    let mut recorded: Vec<_> =
+        recorded.map(|(verb, schema)| (&*String::from(verb).leak(), schema)).collect();
     recorded.retain(|(verb, _)| views.iter().all(|(with_view, _)| with_view != verb));
     let mut comments = Comments::new();
     let roots = fields("", generator.subschema_for::<Roots<'_>>().as_value(), None, &mut comments);
@@ -134,17 +137,28 @@ fn fields(prefix: &str, schema: &Json, unit: Option<&str>, comments: &mut Commen
     let leaked = |text: &str| -> &'static str { text.to_owned().leak() };
     let mut fields = Vec::new();
     for (stored, field) in all {
-        let field = without_option(field);
+        let mut field = without_option(field);
         if field["x-claims"] == false || type_of(&field) == "array" {
             continue;
         }
         let (name, old) = match field["x-name"].as_str() {
-            Some(name) => (leaked(name), Some(stored)),
-            None => (leaked(stored), field["x-old-name"].as_str()),
+            Some(name) => (leaked(name), Some(leaked(stored))),
+            None => (leaked(stored), field["x-old-name"].as_str().map(leaked)),
         };
         let path = format!("{prefix}{name}");
-        fields.push((name, kind(&path, &field, unit, comments)));
-        fields.extend(old.map(|old| (leaked(old), Kind::Old(name))));
+        if texts(&schema["x-lower-keys"]).contains(&name) {
+            field["x-better"] = json!(Better::Lower);
+        } else if field["x-better"].is_null() {
+            field["x-better"] = schema["x-better"].clone();
+        }
+        let mut kind = kind(&path, &field, unit, comments);
+        if kind.is_number()
+            && let Ok(better) = serde_json::from_value(field["x-better"].clone())
+        {
+            kind = Kind::Directed(better, Box::leak(Box::new(kind)));
+        }
+        fields.push((name, kind));
+        fields.extend(old.map(|old| (old, Kind::Old(name))));
         comments.extend(field["description"].as_str().map(|text| (path, text.replace('\n', " "))));
     }
     fields.leak()
@@ -169,6 +183,7 @@ fn a_field_is_a_measurement_with_its_unit_and_its_comment() {
     #[serde(rename_all = "camelCase")]
     struct Results {
         /// Sent twice.
+        #[schemars(transform = Measure::Lower)]
         sent_twice: Option<u64>,
         took: Option<crate::Nanos>,
         #[schemars(transform = Measure::Bytes, transform = Measure::Renamed("size"))]
@@ -180,7 +195,7 @@ fn a_field_is_a_measurement_with_its_unit_and_its_comment() {
     let mut comments = Comments::new();
     let found = kind("a", generator().subschema_for::<Results>().as_value(), None, &mut comments);
     let expected = &[
-        ("sentTwice", Kind::Int),
+        ("sentTwice", Kind::Directed(Better::Lower, &Kind::Int)),
         ("took", Kind::Duration),
         ("size", Kind::Bytes),
         ("length", Kind::Old("size")),

@@ -9,6 +9,7 @@ const HEAD: &str = "\
 //! To regenerate: `just regenerate`.
 
 use super::Kind::{self, *};
+use crate::model::Better::*;
 ";
 const LINE_WIDTH: usize = 100;
 
@@ -45,6 +46,7 @@ impl Constants {
         let (variant, fields) = match kind {
             Kind::Group(fields) => ("Group", fields),
             Kind::Each(fields) => ("Each", fields),
+            Kind::Directed(better, kind) => return format!("Directed({better:?}, &{kind:?})"),
             single => return format!("{single:?}"),
         };
         if let Some((_, name)) = self.known.iter().find(|(known, _)| *known == kind) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use kab_evidence::measure::ByVariant;
+use kab_evidence::measure::{ByVariant, Measure};
 use kab_history::{Anomaly, Validity};
 use kab_scenario::measure::Kind;
 use kab_scenario::measured;
@@ -18,11 +18,12 @@ pub struct History<'a> {
     valid: Option<bool>,
     violated: Option<bool>,
     undecided: bool,
+    #[schemars(transform = Measure::Lower)]
     violations: Option<u64>,
     #[serde(flatten)]
     stored: &'a CheckedHistory,
     /// Includes the anomalies that did not occur.
-    #[schemars(with = "ByVariant<Anomaly, u64>")]
+    #[schemars(with = "ByVariant<Anomaly, u64>", transform = Measure::Lower)]
     anomalies: Option<BTreeMap<&'static str, u64>>,
     // These four are absent if operations are missing in the file.
     ops: Option<HistoryOps>,
@@ -36,6 +37,7 @@ pub struct History<'a> {
 struct Faults {
     injected: usize,
     effective: usize,
+    #[schemars(transform = Measure::Lower)]
     unrecovered: usize,
 }
 

@@ -35,7 +35,7 @@ pub(super) struct Roots<'a> {
     host: Option<Host>,
     server: Option<&'a Servers>,
     watch: Option<AllWatches<'a>>,
-    #[schemars(transform = Measure::Keys(&process::KINDS))]
+    #[schemars(transform = Measure::Keys(&process::KINDS), transform = Measure::Lower)]
     died: &'a BTreeMap<String, u64>,
     notifications: Option<Notifications>,
 }

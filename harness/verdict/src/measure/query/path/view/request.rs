@@ -1,7 +1,7 @@
 //! The `request` step: its last response, and totals over all its requests.
 
 use kab_evidence::attempt::{Class, Selected};
-use kab_evidence::measure::ByVariant;
+use kab_evidence::measure::{ByVariant, Measure};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -20,6 +20,7 @@ pub struct Request<'a> {
     /// The length of the selected list or map.
     count: Option<u64>,
     /// Includes the outcomes that did not occur.
+    #[schemars(transform = Measure::LowerFor(&["conflict", "throttled", "unavailable", "indeterminate"]))]
     outcomes: ByVariant<Class, u64>,
 }
 
@@ -33,8 +34,7 @@ impl<'a> Request<'a> {
             Some(Selected::Absent) | None => (None, None, None),
         };
         let found = stored.selected.as_ref().map(|selected| *selected != Selected::Absent);
-        let outcome =
-            |class: Class| (class, stored.outcomes.get(class.name()).copied().unwrap_or(0));
+        let outcome = |class: Class| (class, stored.count(class));
         Self {
             stored,
             found,

@@ -23,6 +23,7 @@ pub struct Step<'a> {
     stored: StepMeasurements,
     ops: Option<Counts<'a>>,
     /// Requests that succeeded only after a retry.
+    #[schemars(transform = Measure::Lower)]
     retried: Option<u64>,
     rate: Option<Rates>,
     kinds: ByVariant<OpKind, OneKind<'a>>,
@@ -39,6 +40,7 @@ struct Counts<'a> {
     /// Without a single line in the operation log, its counts mean nothing.
     #[serde(flatten)]
     stored: Option<&'a Ops>,
+    #[schemars(transform = Measure::Total)]
     scheduled: Option<u64>,
 }
 
@@ -156,9 +158,11 @@ pub struct Search<'a> {
 struct Limit {
     /// The highest rate that met the objective; 0 if a complete search found none.
     #[schemars(transform = Measure::Rate, transform = Measure::OldName("held"))]
+    #[schemars(transform = Measure::Higher)]
     passed: Option<f64>,
     /// The lowest rate that did not. See also [`never_failed`].
     #[schemars(transform = Measure::Rate, transform = Measure::OldName("broke"))]
+    #[schemars(transform = Measure::Higher)]
     failed: Option<f64>,
     probes: usize,
     contradictions: usize,

@@ -20,8 +20,9 @@ pub struct AllWatches<'a> {
     #[serde(flatten)]
     kept: ByVariant<Guarantee, bool>,
     /// Absent if nothing was checked.
+    #[schemars(transform = Measure::Lower)]
     violations: Option<u64>,
-    #[schemars(transform = Measure::Share)]
+    #[schemars(transform = Measure::Share, transform = Measure::Higher)]
     coverage: Option<f64>,
     /// Absent without a single event.
     across: Option<&'a CrossKindOrder>,
@@ -44,7 +45,9 @@ struct Counts<'a> {
     events: Option<&'a EventCounts>,
     #[serde(flatten)]
     streams: &'a Streams,
+    #[schemars(transform = Measure::Total)]
     expected: Option<u64>,
+    #[schemars(transform = Measure::Lower)]
     silent_watchers: Option<u64>,
 }
 

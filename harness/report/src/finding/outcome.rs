@@ -1,0 +1,89 @@
+//! Says directly below a finding why its run did not end with exit code 0, and what else could make it misleading.
+
+use kab_evidence::record::{RunRecord, Verdict, VerdictRecord};
+use kab_verdict::tone::Tone;
+use kab_verdict::{Evaluation, RunOutcome, busy_machine};
+
+use crate::display::labels::cell_name;
+
+pub fn reservations(evaluation: &Evaluation) -> impl Iterator<Item = String> {
+    [why_not_as_expected(&evaluation.record), other_work(evaluation), unchecked_events(evaluation)]
+        .into_iter()
+        .flatten()
+}
+
+fn why_not_as_expected(record: &RunRecord) -> Option<String> {
+    let (undecided, decided): (Vec<_>, Vec<_>) =
+        record.verdicts.iter().partition(|verdict| verdict.verdict == Verdict::Inconclusive);
+    if let Some(verdict) = decided.iter().find(|verdict| !verdict.as_expected()) {
+        return Some(format!(
+            "The claim {} was {}, but the scenario expects the opposite. {}",
+            name(verdict, record),
+            verdict.verdict,
+            verdict.short_reason()
+        ));
+    }
+    if RunOutcome::of(record) == RunOutcome::AsExpected {
+        return None;
+    }
+    let of_cells = record.cells.iter().flat_map(|cell| &cell.validity.invalid_because);
+    if let Some(problem) = record.validity.invalid_because.iter().chain(of_cells).next() {
+        // Without any verdict, the page's answer gives that problem.
+        return (!decided.is_empty())
+            .then(|| format!("Some measurements are not valid. {problem}"));
+    }
+    // The verdicts that a control check has withdrawn only point to that check.
+    match undecided.iter().min_by_key(|verdict| verdict.before_controls.is_some()) {
+        Some(verdict) => Some(format!(
+            "kab could not decide the claim {}. {}",
+            name(verdict, record),
+            verdict.short_reason()
+        )),
+        None if decided.is_empty() => None,
+        None => Some("The run stopped before it had tested each setup.".to_owned()),
+    }
+}
+
+fn name(verdict: &VerdictRecord, record: &RunRecord) -> String {
+    match record.cells.iter().find(|cell| cell.id == verdict.cell) {
+        Some(cell) if record.cells.len() > 1 => {
+            format!("`{}` for “{}”", verdict.claim, cell_name(cell))
+        }
+        _ => format!("`{}`", verdict.claim),
+    }
+}
+
+/// Names a busy machine if a claim failed on it, or was not decided. A problem that the scenario expects needs no such cause.
+fn other_work(evaluation: &Evaluation) -> Option<String> {
+    let record = &evaluation.record;
+    let has_failed = |verdict: &&VerdictRecord| {
+        let claim = evaluation.claims.iter().find(|claim| claim.id == verdict.claim);
+        let is_problem =
+            claim.is_some_and(|claim| Tone::as_assertion(claim, verdict.verdict) == Tone::Bad);
+        match verdict.expected {
+            Some(expected) => verdict.verdict != expected,
+            None => is_problem || verdict.verdict == Verdict::Inconclusive,
+        }
+    };
+    let busy = record
+        .verdicts
+        .iter()
+        .filter(has_failed)
+        .find_map(|verdict| busy_machine(record, &verdict.cell))?;
+    let is_said = why_not_as_expected(record).is_some_and(|why| why.contains(&busy));
+    (!is_said).then_some(busy)
+}
+
+fn unchecked_events(evaluation: &Evaluation) -> Option<String> {
+    let mut decided = evaluation
+        .record
+        .verdicts
+        .iter()
+        .filter(|verdict| verdict.verdict != Verdict::Inconclusive);
+    let events = decided.find_map(|verdict| {
+        let watch =
+            evaluation.cells.iter().find(|cell| cell.cell == verdict.cell)?.watch.as_ref()?;
+        verdict.measurements.keys().find_map(|path| watch.unchecked_beside(path))
+    })?;
+    Some(format!("No event counts as lost, but {}.", events.describe_unchecked()?))
+}

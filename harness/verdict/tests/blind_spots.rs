@@ -1,0 +1,155 @@
+//! Tests that a step which saw nothing, or only a part, gives no good news.
+
+use kab_evidence::oplog::Outcome;
+use kab_evidence::record::Verdict::{Confirmed, Inconclusive, Refuted};
+use kab_evidence::record::VerdictRecord;
+use kab_evidence::results::{
+    AccessResults, ContendResults, DisturbResults, SqlResults, StepResults,
+};
+use kab_evidence::watch::StreamEnd;
+use kab_scenario::model::Claim;
+use kab_verdict::CellMeasurements;
+use kab_verdict::claim::evaluate_claim;
+
+use crate::streams::{Ask, End, Event, Run};
+use crate::support::*;
+
+/// Evaluates a claim for which anything but `good` is a problem.
+fn judged(run: &Synthetic, good: &str) -> VerdictRecord {
+    verdict(run, good, &format!("!({good})"))
+}
+
+/// Returns a run with these numbers of writes.
+fn writes(all: &[(u64, Parts, Outcome)]) -> Synthetic {
+    let mut run = Synthetic::new(1);
+    for &(count, parts, outcome) in all {
+        for _ in 0..count {
+            run.write(parts, outcome);
+        }
+    }
+    run.schedule(all.iter().map(|(count, ..)| count).sum());
+    run
+}
+
+fn with_step(verb: &str, results: impl Into<StepResults>) -> Synthetic {
+    let mut run = Synthetic::flawless(20);
+    run.record.cells[0].steps.push(step("last", verb, &[]));
+    run.step_mut("last").results = results.into();
+    run
+}
+
+#[test]
+fn an_earlier_check_does_not_replace_the_last_one() {
+    let good = "write.stored.missing == 0";
+    assert_eq!(judged(&Synthetic::flawless(20), good).verdict, Confirmed);
+    // Older versions stored no results for a check that could not read.
+    for results in
+        [StepResults::default().unreadable("connection refused".into()), StepResults::default()]
+    {
+        let found = judged(&with_step("check", results), good);
+        assert_eq!(found.verdict, Inconclusive);
+        assert!(found.reason.contains("last"), "{}", found.reason);
+    }
+}
+
+#[test]
+fn a_wait_that_could_not_read_has_no_count() {
+    let run = with_step("wait", StepResults::default().unreadable("connection refused".into()));
+    let found = judged(&run, "last.missing <= 2");
+    assert_eq!(found.verdict, Inconclusive);
+    assert!(found.reason.contains("connection refused"), "{}", found.reason);
+}
+
+#[test]
+fn no_loss_counts_only_if_an_event_could_be_checked_and_names_the_others() {
+    for (items, expected, says) in [
+        (vec![Ask(5), Event(0), Event(1)], Confirmed, "was lost."),
+        (vec![Ask(5), Event(1)], Refuted, "1 of 2"),
+        (
+            vec![Ask(5), Event(0)],
+            Confirmed,
+            "but 1 event did not arrive (for 1, the run ended first)",
+        ),
+        (vec![Ask(5), Event(0), End(StreamEnd::Lost)], Confirmed, "the watcher was disconnected"),
+        (vec![Ask(5)], Inconclusive, "2 events did not arrive"),
+        (vec![Ask(5), End(StreamEnd::Lost)], Inconclusive, "2 events did not arrive"),
+    ] {
+        let cell = CellMeasurements {
+            watch: Some(Run::of([10, 11], items).check()),
+            ..Default::default()
+        };
+        let found = evaluate_claim(&claim("watch.lost == 0", "watch.lost > 0"), &cell, &[]);
+        assert!(
+            found.verdict == expected && found.short_reason().contains(says),
+            "{says}: {found:#?}"
+        );
+    }
+}
+
+#[test]
+fn requests_with_an_unknown_outcome_may_have_failed() {
+    let run = writes(&[(17, PLAIN, Outcome::Ok), (3, PLAIN, Outcome::Indeterminate)]);
+    assert_eq!(judged(&run, "write.ops.failed == 0").verdict, Inconclusive);
+    assert_eq!(judged(&run, "write.ops.failed <= 3").verdict, Confirmed);
+    let aware = Claim {
+        needs: vec!["write.ops.indeterminate < 5".into()],
+        ..claim("write.ops.failed == 0", "write.ops.failed > 0")
+    };
+    assert_eq!(evaluated(&run, &[aware]).record.verdicts[0].verdict, Confirmed);
+}
+
+#[test]
+fn quick_failures_do_not_make_a_server_fast() {
+    for (successes, parts, expected) in
+        [(0, PLAIN, Inconclusive), (40, search::SLOW, Inconclusive), (40, PLAIN, Confirmed)]
+    {
+        let run = writes(&[(successes, parts, Outcome::Ok), (400, PLAIN, Outcome::Failed)]);
+        assert_eq!(judged(&run, "write.response.p50 < duration('100ms')").verdict, expected);
+    }
+}
+
+#[test]
+fn without_an_acknowledged_write_none_can_be_lost() {
+    for good in
+        ["write.stored.missing == 0", "write.delivery.lost == 0", "write.delivery.duplicated == 0"]
+    {
+        let found = |successes| {
+            judged(&writes(&[(successes, PLAIN, Outcome::Ok), (9, PLAIN, Outcome::Failed)]), good)
+                .verdict
+        };
+        assert_eq!([0, 1].map(found), [Inconclusive, Confirmed], "{good}");
+    }
+}
+
+#[test]
+fn a_count_of_problems_is_no_good_news_while_cases_have_no_result() {
+    for (is_blind, expected) in [(true, Inconclusive), (false, Confirmed)] {
+        let undecided = usize::from(is_blind);
+        let acknowledged = u64::from(!is_blind);
+        for (run, good) in [
+            (
+                with_step("access", AccessResults { undecided, ..Default::default() }),
+                "last.leaks == 0",
+            ),
+            (
+                with_step("disturb", DisturbResults { undecided, ..Default::default() }),
+                "last.failed == 0",
+            ),
+            (
+                with_step(
+                    "contend",
+                    ContendResults { acknowledged, lost: Some(0), ..Default::default() },
+                ),
+                "last.lost == 0",
+            ),
+            (
+                with_step("sql", SqlResults { ok: !is_blind, ..Default::default() }),
+                "last.rows == 0",
+            ),
+        ] {
+            assert_eq!(judged(&run, good).verdict, expected, "{good}");
+        }
+    }
+    let leaks = with_step("access", AccessResults { undecided: 5, leaks: 1, ..Default::default() });
+    assert_eq!(judged(&leaks, "last.leaks == 0").verdict, Refuted);
+}

@@ -42,7 +42,7 @@ spec:
     - name: never
       wait: { until: object.status.phase == "Lost", of: fill, atMost: 1s }
     - name: see
-      load: { resource: status, rate: 20/s, duration: 1s, mix: { patch: 1, update: 1 }, keys: { of: fill, pick: sequential } }
+      load: { resource: status, arrivals: { closed: { clients: 1, until: { operations: 20 } } }, mix: { patch: 1, update: 1 }, keys: { of: fill, pick: sequential } }
     - name: seen
       wait: { until: object.status.seen == 7, of: fill, atMost: 10s }
     - name: uses

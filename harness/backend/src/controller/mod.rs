@@ -12,6 +12,7 @@ use kube::api::{Api, DynamicObject};
 use kube::runtime::controller::{self, Controller};
 use kube::runtime::events::{Recorder, Reporter};
 use kube::runtime::reflector::{ObjectRef, Store};
+use kube::runtime::utils::Backoff;
 use kube::runtime::watcher;
 use kube::{Client, ResourceExt};
 use serde::{Deserialize, Serialize};
@@ -132,6 +133,7 @@ pub(super) async fn run(config: OperatorConfig) -> Result<(), AppError> {
         None => Api::all(client.clone()),
     };
     let controller = Controller::new(instances, watcher::Config::default())
+        .trigger_backoff(WatchRetry)
         .with_config(controller::Config::default().debounce(DEBOUNCE).concurrency(CONCURRENCY));
     let store = controller.store();
     let controller = watch_objects(controller, &client, namespace.as_deref(), &store);
@@ -157,6 +159,22 @@ pub(super) async fn run(config: OperatorConfig) -> Result<(), AppError> {
         () = run => Ok(()),
         outcome = ready => outcome,
     }
+}
+
+/// Pauses for a second after a watch has failed. All watches share the pause, and a restart of the API server fails each
+/// of them in turn. With kube's growing pauses, the operator would then ignore changes for minutes.
+struct WatchRetry;
+
+impl Iterator for WatchRetry {
+    type Item = Duration;
+
+    fn next(&mut self) -> Option<Duration> {
+        Some(Duration::from_secs(1))
+    }
+}
+
+impl Backoff for WatchRetry {
+    fn reset(&mut self) {}
 }
 
 /// Triggers a reconciliation whenever a managed object changes.

@@ -157,7 +157,7 @@ fn an_interrupted_suite_keeps_finished_runs_and_resumes() {
 
     let mut kab = KabProcess::start(sandbox.kab(&["resume", out.to_str().unwrap()]));
     // Without `-v`, a log has only the heartbeat.
-    kab.await_line("2/3 second: step stay");
+    kab.await_line(r#"2/3 second: running step "stay""#);
     kab.signal(Signal::INT);
     assert_eq!(kab.wait().code, Some(130));
     let matrix = std::fs::read_to_string(out.join("matrix.md")).unwrap();

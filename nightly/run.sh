@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the nightly suites, and ends with 1 only if a person must look at one. docs/nightly-ci.md has the rules.
-# usage: nightly/run.sh [--families] OUT [EARLIER_OUT]     (a second call with the same OUT continues the night)
+# usage: nightly/run.sh [--local | --nodes-and-consistency | --families] OUT [EARLIER_OUT]     (a second call with the same OUT continues the night)
 #
 # OUT/summary.md                          what to look at in the morning
 # OUT/local, OUT/consistency, OUT/kind    the suites, with all evidence; kind only as root with docker or podman
@@ -8,12 +8,16 @@
 # OUT/pages, OUT/logs                     the pages to publish, and the output of each suite
 # OUT/kept                                all that the next night needs: the accepted runs, and the trends
 #
+# --local runs only the first of the three suites, and --nodes-and-consistency the others, so that two machines can share a night.
 # KAB_ACCEPT names scenarios whose change is intended. KAB names a kab binary; by default, it is built.
 set -euo pipefail
 
-families=""
-if [ "${1:-}" = --families ]; then families=yes && shift; fi
-out=$(realpath -m "${1:?usage: nightly/run.sh [--families] OUT [EARLIER_OUT]}")
+part=all
+case ${1:-} in
+    --local | --nodes-and-consistency | --families) part=${1#--} && shift ;;
+    --*) echo "unknown option $1; use --local, --nodes-and-consistency or --families" >&2 && exit 2 ;;
+esac
+out=$(realpath -m "${1:?usage: nightly/run.sh [--local | --nodes-and-consistency | --families] OUT [EARLIER_OUT]}")
 earlier=${2:+$(realpath -m "$2")}
 kab=${KAB:+$(realpath "$KAB")}
 cd "$(dirname "$0")/.."
@@ -106,10 +110,13 @@ run_suite() {
     fi
 }
 
-if [ -n "$families" ]; then
+if [ "$part" = families ]; then
     run_suite families families
-else
+fi
+if [ "$part" = all ] || [ "$part" = local ]; then
     run_suite local "${KAB_SUITE:-nightly}"
+fi
+if [ "$part" = all ] || [ "$part" = nodes-and-consistency ]; then
     # Each run draws a new seed, so each night tests other orders of faults.
     run_suite consistency "${KAB_CONSISTENCY_SUITE:-consistency}"
     if [ -f "$out/kind/suite.json" ] || { [ "$(id -u)" = 0 ] && { command -v docker || command -v podman; } > /dev/null; }; then

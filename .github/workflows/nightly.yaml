@@ -27,7 +27,7 @@ jobs:
         with: { path: night/kept, key: kept-, restore-keys: kept- }
       # The timeout of the job would cancel it, and nothing would report that.
       - name: Run the suites
-        run: sudo --preserve-env=PATH,HOME,KAB_ACCEPT timeout --signal=INT --kill-after=5m 325m nightly/run.sh night
+        run: sudo --preserve-env=PATH,HOME,KAB_ACCEPT timeout --signal=INT --kill-after=5m 325m nightly/run.sh --local night
       - name: Show the summary
         if: always()
         run: |
@@ -64,12 +64,57 @@ jobs:
         continue-on-error: true
         env: { GH_TOKEN: "${{ github.token }}" }
         run: test "$(gh api "repos/$GITHUB_REPOSITORY/pages" --jq .build_type)" = workflow
-      - uses: actions/upload-pages-artifact@v5
+      - uses: actions/upload-artifact@v7
         if: always() && steps.pages.outcome == 'success'
-        with: { path: night/pages }
+        with: { name: pages-local, path: night/pages, retention-days: 1 }
       - if: failure()
         env: { GH_TOKEN: "${{ github.token }}" }
         run: nightly/comment.sh suites night/summary.md
+
+  nodes-and-consistency:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 130
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with: { go-version: "1.26", cache: false }
+      - name: Get the accepted runs and the trends
+        uses: actions/cache/restore@v5
+        with:
+          path: night/kept
+          key: nodes-kept-
+          # Until this job has a cache of its own, its references are in that of the job `suites`.
+          restore-keys: |
+            nodes-kept-
+            kept-
+      - name: Run suite:consistency and suite:nodes
+        run: sudo --preserve-env=PATH,HOME,KAB_ACCEPT timeout --signal=INT --kill-after=5m 110m nightly/run.sh --nodes-and-consistency night
+      - name: Show the summary
+        if: always()
+        run: |
+          sudo chown -R "$USER" night
+          cat night/summary.md >> "$GITHUB_STEP_SUMMARY"
+      - uses: actions/cache/save@v5
+        if: always() && hashFiles('night/kept/**') != ''
+        with: { path: night/kept, key: "nodes-kept-${{ github.run_id }}-${{ github.run_attempt }}" }
+      - uses: actions/upload-artifact@v7
+        if: always()
+        with:
+          name: nodes-and-consistency
+          retention-days: 14
+          path: |
+            night
+            !night/kept
+            !night/**/ops*.jsonl
+            !night/**/series.jsonl
+            !night/**/spans
+            !night/**/watch
+      - uses: actions/upload-artifact@v7
+        if: always()
+        with: { name: pages-nodes, path: night/pages, retention-days: 1 }
+      - if: failure()
+        env: { GH_TOKEN: "${{ github.token }}" }
+        run: nightly/comment.sh nodes-and-consistency night/summary.md
 
   families-on-kind:
     runs-on: ubuntu-24.04
@@ -105,12 +150,32 @@ jobs:
         run: nightly/comment.sh families night/summary.md
 
   pages:
-    needs: suites
+    needs: [suites, nodes-and-consistency]
     if: always() && needs.suites.outputs.has-pages == 'true'
     runs-on: ubuntu-24.04
     permissions: { contents: read, issues: write, pages: write, id-token: write }
     environment: { name: github-pages, url: "${{ steps.deploy.outputs.page_url }}" }
     steps:
+      - uses: actions/download-artifact@v7
+        with: { name: pages-local, path: pages }
+      # That job reports its own failure.
+      - uses: actions/download-artifact@v7
+        continue-on-error: true
+        with: { name: pages-nodes, path: others }
+      - name: Join the pages of both jobs
+        run: |
+          if ! grep -qs '<h1>This night is green' others/index.html; then
+            sed -i 's/<h1>This night is green/<h1>This night is red/' pages/index.html
+          fi
+          if [ -f others/index.html ]; then
+            grep '^<ul>' others/index.html >> pages/index.html
+            rm others/index.html
+            cp -r others/. pages
+          else
+            echo '<p>suite:consistency and suite:nodes did not run to their end.</p>' >> pages/index.html
+          fi
+      - uses: actions/upload-pages-artifact@v5
+        with: { path: pages }
       - uses: actions/deploy-pages@v5
         id: deploy
       - uses: actions/checkout@v5

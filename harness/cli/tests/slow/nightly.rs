@@ -155,6 +155,27 @@ fn the_families_have_a_night_and_a_reference_of_their_own() {
 }
 
 #[test]
+fn two_jobs_share_a_night_and_keep_the_references_of_a_whole_one() {
+    let sandbox = Sandbox::new();
+    let few = ["quickstart", "consistency-etcd", "rolling-upgrade"];
+    let [whole, local, others] =
+        [1, 2, 3].map(|day| store_night(&sandbox, day, |name| few.contains(&name)));
+    assert_eq!(run_script(&sandbox, &[&whole], "").0, 0);
+    for run in ["kind/rolling-upgrade", "kind/_repeats/rolling-upgrade"] {
+        store_run(&others.join(run), 3, true);
+    }
+    let headings = |flag, night: &Path| {
+        let (_, summary) = run_script_with(&[flag], &sandbox, &[night, &whole], "");
+        summary.lines().filter_map(|line| line.strip_prefix("## ")).collect::<Vec<_>>().join(" ")
+    };
+    assert_eq!(headings("--local", &local), "suite:nightly is green.");
+    assert_eq!(
+        headings("--nodes-and-consistency", &others),
+        "suite:nodes is red. Look at: rolling-upgrade. suite:consistency is green."
+    );
+}
+
+#[test]
 fn a_wrong_reference_is_rejected_before_anything_runs() {
     let sandbox = Sandbox::new();
     for (name, reference, reason) in [

@@ -9,8 +9,8 @@ metadata:
   summary: Do your objects, writes and watchers fit a control plane of your size, also after a crash?
 spec:
   question: >-
-    Clients update your number of objects, while others watch them. By default this lasts 11 minutes, because
-    etcd keeps old versions for up to 10, and the API server compares its cache with etcd after 5 to 8. Then the only API
+    Clients update your number of objects, while others watch them. A full test needs `before=11m`, because
+    etcd keeps old versions for up to 10 minutes, and the API server compares its cache with etcd after 5 to 8. Then the only API
     server crashes, and the updates continue. Does etcd stay below its quota, does the API server stay below its memory
     limit, and are all watchers current again in time? The API server has two cores, and starts again within 2 s of
     each kill. kab writes the first objects directly into etcd.
@@ -134,7 +134,7 @@ spec:
       statement: Before the crash, the API server stays below its memory limit.
       otherwise: Even before the crash, the API server runs out of memory.
       problem: refuted
-      oneOutcome: The scenario runs one workload. In `reports/budgets.md`, workload 2 refuted this claim.
+      oneOutcome: The scenario runs one workload. `--set objects=COUNT` raises it.
       confirmed: server.memory.killsBeforeFault == 0 && write.ops.ok > 0
       refuted: server.memory.killsBeforeFault > 0
       shows: { what: peak memory, value: write.server.memory.peak }

@@ -14,15 +14,15 @@ spec:
     records one history without faults. During a second one, it kills and pauses an API server, kine
     and its database, in a random order. Wrong revisions have a known cause in kine's SQL code. The
     causes of other violations are unknown, and the remedy does not address them.
-    In two of our other runs with NATS, etcd's client library made the API server panic.
+    With NATS, etcd's client library can also make the API server panic.
   evidence:
     - says: kine translates a part of etcd's API to SQLite, PostgreSQL, NATS and other databases
       url: https://github.com/k3s-io/kine
-    - says: etcd's client library can panic after a watch was cancelled, as it did in two of our runs with NATS
+    - says: etcd's client library can panic after a watch was cancelled
       url: https://github.com/etcd-io/etcd/issues/21969
   mitigation: Use etcd if clients depend on the exact meaning of resourceVersion.
   noRemedy: >-
-    Only etcd passed without a restriction, in the scenario consistency. kine on PostgreSQL and kine on NATS
+    Use etcd, which the scenario consistency tests. kine on PostgreSQL and kine on NATS
     have no tested remedy.
   noBaseline: The scenario consistency tests PostgreSQL without kine.
   impact: dataLoss

@@ -21,6 +21,7 @@ spec:
       rows:
         - { label: Memory of the API server, level: apiServerMemory }
         - { label: Creates and updates, requests: [write] }
+        - { label: "Their response time, with retries", latency: [write], limit: 1s }
         - { label: Lease renewals, requests: [renewed] }
         - { label: Watchers that are current, watches: [listen] }
   tier: nightly
@@ -108,7 +109,7 @@ spec:
       statement: While the writes continue, all watchers are current again within five minutes, and the API server stays below its memory limit.
       otherwise: While the writes continue, some watchers are still behind after five minutes, or the API server runs out of memory.
       problem: refuted
-      oneOutcome: The scenario runs one load. With 100 watchers on two cores, only one of our runs recovered, and it had one API server; see `reports/budgets.md`.
+      oneOutcome: The scenario runs one load. `--set watchers=COUNT` raises it.
       needs: [watch.openedWatchers == watch.watchers, write.watched.relisted >= watch.watchers || current.missing > 0]
       confirmed: current.missing == 0 && server.memory.kills == 0
       refuted: current.missing > 0 || server.memory.kills > 0
@@ -176,3 +177,21 @@ spec:
       problem: refuted
       confirmed: double(write.ops.scheduled - write.ops.ok) < 60.0 * write.rate.intended
       refuted: double(write.ops.scheduled - write.ops.ok) >= 60.0 * write.rate.intended
+
+    - id: writes-stay-quick
+      statement: Over this whole run, the p99 of creates and updates is at most 1 s.
+      otherwise: The restart slows creates and updates down, so that their p99 over the whole run is above 1 s.
+      problem: refuted
+      confirmed: write.response.p99 <= duration("1s")
+      refuted: write.response.p99 > duration("1s")
+      shows: { what: "response time, p99", value: write.response.p99 }
+      threshold: &objective The objective of `design-size`, which runs the same load without a restart.
+
+    - id: events-stay-quick
+      statement: Over this whole run, the p99 of the delivery latency is at most 1 s.
+      otherwise: The restart delays events, so that their p99 over the whole run is above 1 s.
+      problem: refuted
+      confirmed: watch.lag.p99 <= duration("1s")
+      refuted: watch.lag.p99 > duration("1s")
+      shows: { what: "delivery latency, p99", value: watch.lag.p99 }
+      threshold: *objective

@@ -74,7 +74,7 @@ spec:
       statement: With the quota, some creates with a new name succeed only after a retry.
       otherwise: In this run, the quota made no client retry at a steady 25 or 50 creates per second.
       problem: confirmed
-      oneOutcome: Such retries are rare at these rates. Of three runs, one had 2, and two had none.
+      oneOutcome: The control check sends the same creates without the quota. A race causes each retry, so their number varies widely.
       chance: true
       needs: [counted.found, quota50.ops.ok > 0]
       confirmed: quota25.retried + quota50.retried > 0

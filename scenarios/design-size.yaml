@@ -11,7 +11,7 @@ metadata:
 spec:
   question: >-
     One tenant of the recommended design, with a raised quota, starts with 10,000 orders of about 1 kB. For 15 minutes, clients create and
-    update orders, by default 95 per second. They also delete 5 and read 20 per second, while others, by default 80, watch all of them. An update is a GET and a PUT, and
+    update orders at the rate `writes`. They also delete 5 and read 20 per second, while the `watchers` receive every change. An update is a GET and a PUT, and
     clients retry conflicts. Do requests and events meet Kubernetes' latency objective, and is every change delivered?
     The clients and all servers share one machine and one disk, and no gateway or controller of an application runs.
   headline: { what: "response time of creates and updates, p99", value: write.response.p99 }
@@ -122,17 +122,18 @@ spec:
       otherwise: More than 1 % of the requests fail, or the p99 of writes, reads or events is more than 1 s.
       problem: refuted
       capacity: true
-      oneOutcome: The scenario runs one load. With 100 writes/s and 100 watchers on single servers, the p99 of events was 0.97 s in one run, and 1.1 s in another.
+      oneOutcome: The scenario runs one load. `--set writes=RATE` raises it.
       needs: [run.valid, watch.openedWatchers == watch.watchers, host.backgroundCores < 0.3, host.steal < 0.1]
       confirmed: >-
-        [write.response.p99, cancel.response.p99, read.response.p99, watch.lag.p99].all(time, time <= duration("1s"))
+        [write.response.bound.p99.high, cancel.response.bound.p99.high, read.response.bound.p99.high, watch.lag.p99].all(time, time <= duration("1s"))
         && (write.ops.ok + cancel.ops.ok + read.ops.ok) * 100 >= (write.ops.scheduled + cancel.ops.scheduled + read.ops.scheduled) * 99
       refuted: >-
         [write.response.p99, cancel.response.p99, read.response.p99, watch.lag.p99].exists(time, time > duration("1s"))
         || (write.ops.ok + cancel.ops.ok + read.ops.ok) * 100 < (write.ops.scheduled + cancel.ops.scheduled + read.ops.scheduled) * 99
-      shows: { what: CPU cores that the servers used, value: write.cost.cores }
+      shows: { what: upper 95 % bound of the p99 of creates and updates, value: write.response.bound.p99.high }
       threshold: >-
         Kubernetes' own objective for single objects (kubernetes/community, sig-scalability/slos/api_call_latency.md).
+        Requests meet it only if the upper 95 % bound of their p99 does. kab has no such bound for events, so their plain p99 counts.
 
     - id: nothing-is-lost
       statement: Every acknowledged create is stored, and each watcher receives every change.

@@ -110,7 +110,7 @@ spec:
       otherwise: With five servers on this machine, more than 1 % of the events need over 1 s, or more than 1 % of the writes fail.
       problem: refuted
       capacity: true
-      oneOutcome: The scenario runs one load. In `watch-fan-out`, 3,000 watchers miss the same objective.
+      oneOutcome: The scenario runs one load. `watch-fan-out` tests the same objective with more watchers.
       chance: true
       needs: [watch.openedWatchers == 500, watch.coverage >= 0.99, host.backgroundCores < 0.3, host.steal < 0.1]
       # Events that have not arrived have no latency, so no percentile includes them.

@@ -40,8 +40,7 @@ spec:
         The API server rejects creates beyond the limits. The limits do not cover metadata or old versions.
         `revision-growth` tests a flag of the API server against updates.
       tradeOff: >-
-        It protects only against creates. In the same test, updates within the limits caused the same
-        outage.
+        It protects only against creates. The limits do not count updates, which can fill etcd, too.
       managed: true
       overhead: { what: creates that did not succeed, value: more.ops.sent - more.ops.ok }
       expect: refuted

@@ -70,7 +70,7 @@ spec:
       oneOutcome: The scenario runs one load. `--set writes=RATE` raises it.
       needs: [run.valid, watch.openedWatchers == watch.watchers, host.backgroundCores < 0.3, host.steal < 0.1]
       confirmed: >-
-        [write.response.p99, cancel.response.p99, read.response.p99, watch.lag.p99].all(time, time <= duration("1s"))
+        [write.response.bound.p99.high, cancel.response.bound.p99.high, read.response.bound.p99.high, watch.lag.p99].all(time, time <= duration("1s"))
         && (write.ops.ok + cancel.ops.ok + read.ops.ok) * 100 >= (write.ops.scheduled + cancel.ops.scheduled + read.ops.scheduled) * 99
       refuted: >-
         [write.response.p99, cancel.response.p99, read.response.p99, watch.lag.p99].exists(time, time > duration("1s"))
@@ -78,6 +78,7 @@ spec:
       shows: { what: CPU cores that the servers used, value: write.cost.cores }
       threshold: >-
         Kubernetes' own objective for single objects (kubernetes/community, sig-scalability/slos/api_call_latency.md).
+        Requests meet it only if the upper 95 % bound of their p99 does. kab has no such bound for events, so their plain p99 counts.
 
     - id: nothing-is-lost
       statement: Every acknowledged create is stored, and each watcher receives every change.

@@ -5,7 +5,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: slow-disk
-  title: With compactions, a disk with 120 IOPS cannot keep up with 100 writes/s
+  title: On a disk with 120 IOPS, etcd cannot keep up with 100 writes/s
   summary: How fast must the disk be for 100 writes per second?
 spec:
   risk: slow-disk
@@ -14,7 +14,8 @@ spec:
   question: >-
     Clients write 100 and read 20 of 10,000 orders per second, as `design-size` does by default, but at random, with 10 watchers, and without quota and policies.
     The kernel limits the database's disk to 3,000 IOPS, then to 500, and then to 120, for 40 s each. These are the rates of AWS gp3, and of Azure
-    P10 and P4 without burst credits. Do 99 % of the writes succeed within 1 s? etcd is compacted every 15 s instead of every five minutes.
+    P10 and P4 without burst credits. Do 99 % of the writes succeed within 1 s? etcd is compacted every 15 s instead of every five minutes,
+    and no setup runs without compactions, so the test does not show their part in a delay.
     PostgreSQL gets the same disk, and a checkpoint at each speed. NATS keeps a fast disk, and PostgreSQL has no TLS and no read before an update.
   evidence:
     - says: etcd needs 50 sequential IOPS, and 500 under heavy load; providers quote concurrent IOPS, which can be ten times as high
@@ -22,8 +23,8 @@ spec:
     - says: Control planes crashed on disks with 120 IOPS
       url: https://github.com/giantswarm/giantnetes-terraform/pull/391
   mitigation: >-
-    Give etcd a disk of its own, with 3,000 IOPS that do not depend on burst credits. Do not rely on 500. With the default interval, compactions are
-    larger: in one run on a busy machine, one took 22 s at 500 IOPS, and writes took up to 6.0 s during it. We did not test that interval at 3,000 IOPS.
+    Give etcd a disk of its own, with 3,000 IOPS that do not depend on burst credits. Do not rely on 500, because compactions at the default interval are
+    20 times as large as those of this test.
   impact: delay
   affects: { when: etcd has a small or shared disk }
   headline: { what: "response time of writes at 120 IOPS, p99", value: slow.response.p99, for: { conventional: slowSql.response.p99 } }
@@ -113,12 +114,13 @@ spec:
       statement: At 120 IOPS, more than 1 % of the writes fail, or their p99 is above 1 s.
       otherwise: At 120 IOPS, 99 % of the writes succeed, and their p99 is at most 1 s.
       problem: confirmed
-      oneOutcome: The same load meets the objective on the fastest disk.
+      oneOutcome: The same load must meet the objective on the fastest disk.
       # Otherwise, the CPU could be the cause.
       needs: &carried [fast.response.p99 <= duration("1s")]
       confirmed: slow.ops.ok * 100 < slow.ops.scheduled * 99 || slow.response.p99 > duration("1s")
-      refuted: slow.ops.ok * 100 >= slow.ops.scheduled * 99 && slow.response.p99 <= duration("1s")
+      refuted: slow.ops.ok * 100 >= slow.ops.scheduled * 99 && slow.response.bound.p99.high <= duration("1s")
       shows: { what: p99, value: slow.response.p99 }
+      threshold: &bound A disk passes only if the upper 95 % bound of the p99 is within 1 s, because a few stalls decide the p99 of a short load.
 
     - id: a-medium-disk-is-too-slow
       systems: *bare
@@ -128,8 +130,9 @@ spec:
       chance: true
       needs: *carried
       confirmed: medium.ops.ok * 100 < medium.ops.scheduled * 99 || medium.response.p99 > duration("1s")
-      refuted: medium.ops.ok * 100 >= medium.ops.scheduled * 99 && medium.response.p99 <= duration("1s")
+      refuted: medium.ops.ok * 100 >= medium.ops.scheduled * 99 && medium.response.bound.p99.high <= duration("1s")
       shows: { what: p99, value: medium.response.p99 }
+      threshold: *bound
 
     - id: an-ordinary-disk-is-too-slow
       systems: *bare
@@ -138,8 +141,9 @@ spec:
       problem: confirmed
       capacity: true
       confirmed: fast.ops.ok * 100 < fast.ops.scheduled * 99 || fast.response.p99 > duration("1s")
-      refuted: fast.ops.ok * 100 >= fast.ops.scheduled * 99 && fast.response.p99 <= duration("1s")
+      refuted: fast.ops.ok * 100 >= fast.ops.scheduled * 99 && fast.response.bound.p99.high <= duration("1s")
       shows: { what: p99, value: fast.response.p99 }
+      threshold: *bound
 
     - id: a-small-disk-is-too-slow-for-sql
       systems: *sql
@@ -149,8 +153,9 @@ spec:
       chance: true
       needs: &carriedSql [fastSql.response.p99 <= duration("1s")]
       confirmed: slowSql.ops.ok * 100 < slowSql.ops.scheduled * 99 || slowSql.response.p99 > duration("1s")
-      refuted: slowSql.ops.ok * 100 >= slowSql.ops.scheduled * 99 && slowSql.response.p99 <= duration("1s")
+      refuted: slowSql.ops.ok * 100 >= slowSql.ops.scheduled * 99 && slowSql.response.bound.p99.high <= duration("1s")
       shows: { what: p99, value: slowSql.response.p99 }
+      threshold: *bound
 
     - id: a-medium-disk-is-too-slow-for-sql
       systems: *sql
@@ -159,8 +164,9 @@ spec:
       problem: confirmed
       needs: *carriedSql
       confirmed: mediumSql.ops.ok * 100 < mediumSql.ops.scheduled * 99 || mediumSql.response.p99 > duration("1s")
-      refuted: mediumSql.ops.ok * 100 >= mediumSql.ops.scheduled * 99 && mediumSql.response.p99 <= duration("1s")
+      refuted: mediumSql.ops.ok * 100 >= mediumSql.ops.scheduled * 99 && mediumSql.response.bound.p99.high <= duration("1s")
       shows: { what: p99, value: mediumSql.response.p99 }
+      threshold: *bound
 
     - id: the-limit-acts
       systems: *bare

@@ -11,8 +11,7 @@ spec:
   question: >-
     As in `watch-storm`, clients watch 2,000 objects with 250 small records each, and get them all again after the only API
     server has crashed, by default with a LIST. It has two cores and 4 GiB, and starts again within 2 s of each kill. Up to how many watchers are all of
-    them current again within five minutes? The backoff of the clients is random, so the limit varies: with LISTs, 16 watchers recovered
-    in one of our two runs. With 120 streamed lists, another run, whose watches had only just opened, had one kill.
+    them current again within five minutes? The backoff of the clients is random, so the limit varies between runs.
   tier: nightly
   systems: [bare]
   cluster:

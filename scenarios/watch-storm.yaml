@@ -29,7 +29,7 @@ spec:
     objects that it needs.
   impact: outage
   affects: { when: dozens of clients each watch all objects of a kind with thousands of structured objects }
-  noBaseline: They had no kill, but their subscribers only continue in a stream, and none loads the rows.
+  noBaseline: Their subscribers only continue in a stream, and none loads the rows.
   headline:
     what: kills for lack of memory after one crash
     value: afterCrash.server.memory.kills
@@ -65,7 +65,7 @@ spec:
       what: Use streamed lists, as client-go does by default since 1.35.
       cost: >-
         Every client must do it, and the API server still needs the CPU time for each list. Clients that have just connected
-        can fall back to a LIST while the server starts; with 120 of them, that caused one kill.
+        can fall back to a LIST while the server starts, and many such LISTs can still kill it.
       managed: true
       set:
         steps.listen.subscribe.relist: stream

@@ -7,13 +7,13 @@ metadata:
   summary: How does the highest write rate compare with PostgreSQL's on the same machine?
 spec:
   risk: write-throughput
-  severity: major
+  severity: minor
   question: >-
     How many objects/s can an application create through its gateway before the p99 reaches 1 s or a write fails? Both
     databases use fsync, and no subscriber listens. Kubernetes has more to do for each create: TLS, a webhook and, if hardened, a quota.
     A rate also fails if it needs more than kab's 1,000 requests in flight, so PostgreSQL's limit can be higher. Each rate lasts
-    6 s, so a queue can hide a small overload. Unchanged runs differ by up to a factor of two, and so can the ratio.
-    `threshold-writes` finds another limit, without a gateway, webhook or quota; because of that noise, the difference does not show their cost.
+    6 s, so a queue can hide a small overload. One stall can end the search, so `three-backends` gives a steadier ratio.
+    `threshold-writes` finds another limit, without a gateway, webhook or quota.
   evidence:
     - says: Tens of requests/s, sustained, are a sign that an API should not be a custom resource
       url: https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/
@@ -46,7 +46,7 @@ spec:
     # `--set steps.creates.search.repeats=3 --set steps.creates.search.rate.resolution=0.1`.
     - name: creates
       search:
-        rate: { from: 50/s, upTo: 6400/s, resolution: 0.2 }
+        rate: { from: 50/s, upTo: 25600/s, resolution: 0.2 }
         hold: response.p99 < duration("1s") && ops.failed == 0 && ops.indeterminate == 0
         warmUp: 1s
         measure: 6s

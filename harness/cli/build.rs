@@ -1,11 +1,13 @@
 //! Embeds `scenarios/` in the binary, so that kab works in any directory. This is the last crate to
-//! be compiled, so an edit of a scenario compiles no other one. Also tells kab the profile of its build.
+//! be compiled, so an edit of a scenario compiles no other one. Also tells kab the profile and the commit of its build.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 #[path = "../scenario/src/parse/built_in/files.rs"]
 mod files;
+#[path = "build/git.rs"]
+mod git;
 
 /// Relative to this crate, where cargo runs the build script. With an absolute path, a target folder
 /// that was copied from another checkout would embed that checkout's scenarios.
@@ -18,5 +20,13 @@ fn main() -> io::Result<()> {
     // OUT_DIR is PROFILE/build/PACKAGE/out. The variable PROFILE names only the profile that it inherits from.
     let profile = out.ancestors().nth(3).and_then(Path::file_name).unwrap_or_default();
     println!("cargo::rustc-env=BUILD_PROFILE={}", profile.display());
+    let root = Path::new("../..");
+    for path in git::watched(root) {
+        println!("cargo::rerun-if-changed={}", path.display());
+    }
+    if let Some((id, is_changed)) = git::commit(root) {
+        println!("cargo::rustc-env=BUILD_COMMIT={id}");
+        println!("cargo::rustc-env=BUILD_IS_CHANGED={is_changed}");
+    }
     fs::write(out.join("built_in.rs"), format!("&{:?}", files::read_all(Path::new(SCENARIOS))?))
 }

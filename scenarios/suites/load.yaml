@@ -10,6 +10,7 @@ spec:
     - title: Load
       run:
         - { scenario: write-throughput }
+        - { scenario: three-backends }
         - { scenario: write-anatomy }
         - { scenario: read-mix }
         - { scenario: no-index-no-join }

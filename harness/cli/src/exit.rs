@@ -20,6 +20,19 @@ pub enum Exit {
 }
 
 impl Exit {
+    /// Combines the codes of several runs. If fewer have ended than were `planned`, the result is at best inconclusive.
+    pub fn worst(exits: &[Self], planned: usize) -> Self {
+        let order = [
+            Self::Interrupted,
+            Self::Environment,
+            Self::Unexpected,
+            Self::Usage,
+            Self::Inconclusive,
+        ];
+        let rest = if exits.len() < planned { Self::Inconclusive } else { Self::AsExpected };
+        order.into_iter().find(|exit| exits.contains(exit)).unwrap_or(rest)
+    }
+
     const fn code(self) -> u8 {
         match self {
             Self::AsExpected => 0,

@@ -9,6 +9,7 @@ mod bad_input;
 #[allow(dead_code)]
 mod blocks;
 mod causes;
+mod commit;
 mod common;
 mod compare;
 mod credentials;
@@ -23,6 +24,7 @@ mod open_files;
 mod publish;
 mod release;
 mod repetition;
+mod rounds;
 mod terminal;
 mod with_downloads {
     mod duckdb;

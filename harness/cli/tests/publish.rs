@@ -100,4 +100,14 @@ fn a_run_may_add_versions_to_the_settings_of_its_suite_but_no_other_steps() {
     let first = files(&sandbox.path().join("pages"));
     publish("pages").unwrap();
     assert!(files(&sandbox.path().join("pages")) == first);
+
+    // A run that is published already stays when its scenario changes.
+    let page = || fs::read_to_string(sandbox.path().join("pages/unlabelled/report.md")).unwrap();
+    let changed =
+        suite.replace("as: unlabelled", "as: unlabelled, set: [steps.read.request.repeat=2]");
+    for (suite, is_outdated) in [(changed.as_str(), true), (suite, false)] {
+        fs::write(sandbox.path().join("own.yaml"), suite).unwrap();
+        publish("pages").unwrap();
+        assert_eq!(page().contains("have changed since this run"), is_outdated);
+    }
 }

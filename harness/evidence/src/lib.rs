@@ -8,7 +8,7 @@
 //! | measure | [`clock`], [`id`], [`tenant`], [`process`], [`histogram`], [`exposition`] (Prometheus text) |
 //! | log (`raw/`) | [`oplog`], [`span`], [`watch`], [`series`], [`attempt`], [`store`], [`event`] |
 //! | summarise (`summary/`) | [`record`], [`capacity`], [`calibration`], [`host`]; the [`kinds`] and [`results`] of steps, with their units in [`measure`] |
-//! | store (`storage/`) | [`folder`], [`suite`], [`jsonl`], [`lock`] |
+//! | store (`storage/`) | [`folder`], [`rounds`], [`suite`], [`jsonl`], [`lock`] |
 //! | read back | [`join`]: one trace per operation |
 //! | report a failure | [`error`]: an error with its causes, as text; [`credentials`]: what no text may contain |
 
@@ -29,5 +29,5 @@ pub mod tenant;
 
 pub use kab_terms::{counts, credentials};
 pub use raw::{attempt, contend, event, oplog, series, span, store, watch};
-pub use storage::{folder, jsonl, lock, suite};
+pub use storage::{folder, jsonl, lock, rounds, suite};
 pub use summary::{calibration, capacity, host, record};

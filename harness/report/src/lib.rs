@@ -12,6 +12,7 @@
 //! | | [`plot`] | SVG charts |
 //! | one run | [`finding`] | the main result |
 //! | | [`picture`] | the timeline, curve or table of steps that shows it |
+//! | | [`rounds`] | the numbers of each round of a repeated run |
 //! | | [`costs`] | the cost model as tables |
 //! | | [`page`] | the content of the report, independent of its format |
 //! | | [`output`] | HTML, Markdown, JSON and terminal text |
@@ -37,8 +38,9 @@ pub mod picture;
 pub mod plot;
 pub mod publish;
 pub mod register;
+pub mod rounds;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use kab_evidence::folder::{FolderError, RunFolder, replace};
 use kab_evidence::suite::SuiteFolder;
@@ -76,15 +78,20 @@ pub enum ReportError {
 
 /// Writes the report of an evaluated run into `folder`, in every format. Does not change the run record.
 pub fn render(folder: &RunFolder, evaluation: Evaluation) -> Result<Rendered, ReportError> {
+    render_in(folder.path(), evaluation)
+}
+
+/// Like [`render`], but also for the folder of a repeated run.
+pub fn render_in(folder: &Path, evaluation: Evaluation) -> Result<Rendered, ReportError> {
     let mut page = page::Page::of(&evaluation);
-    page.in_suite = folder.path().parent().is_some_and(SuiteFolder::exists);
+    page.in_suite = folder.parent().is_some_and(SuiteFolder::exists);
     let write_file = |extension: &str, text: &str| -> Result<PathBuf, ReportError> {
-        let path = folder.report_path(extension);
+        let path = folder.join("report").with_extension(extension);
         replace(&path, text.as_bytes())?;
         Ok(path)
     };
     for (name, svg) in page.chart_files() {
-        replace(&folder.path().join(name), svg.as_bytes())?;
+        replace(&folder.join(name), svg.as_bytes())?;
     }
     Ok(Rendered {
         markdown: write_file("md", &markdown::markdown(&page))?,

@@ -3,12 +3,14 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kab_evidence::folder::RunFolder;
+use kab_evidence::folder::{FolderError, RunFolder};
 use kab_evidence::record::RunRecord;
+use kab_evidence::rounds::{RoundsFolder, round_name};
 use kab_evidence::suite::{SuiteFolder, SuiteRecord};
 use kab_verdict::results::RunResults;
 
 use crate::output::document::{Document, REPORT_VERSION};
+use crate::publish::{PublishError, RunData};
 
 /// A report could not be read.
 #[derive(Debug, thiserror::Error)]
@@ -18,6 +20,8 @@ pub enum PastError {
     /// The file is malformed, or a newer kab wrote it.
     #[error("{} is not a report that this kab can read ({why}); create it again with `kab report {}`", path.display(), folder.display())]
     Unreadable { path: PathBuf, folder: PathBuf, why: String },
+    #[error(transparent)]
+    Rounds(#[from] Box<PublishError>),
 }
 
 /// Reads `report.json`. Returns `None` if the run has not written one yet.
@@ -55,18 +59,37 @@ pub fn run(name: &str, folder: &RunFolder) -> Result<Option<RunResults>, PastErr
     Ok(found)
 }
 
-/// Loads all runs of a suite that have a report.
-pub fn runs(folder: &SuiteFolder, record: &SuiteRecord) -> Result<Vec<RunResults>, PastError> {
-    started(folder, record)
-        .filter_map(|(name, run_folder)| run(name, &run_folder).transpose())
-        .collect()
+/// Combines the rounds of the repeated run in `folder`. Returns `None` if none of them has a report.
+pub fn repeated(name: &str, folder: &Path) -> Result<Option<RunResults>, PastError> {
+    let data = RunData::read(folder).map_err(Box::new)?;
+    Ok(data.map(|data| data.results(name, data.evaluated_by(kab_verdict::reevaluate))))
 }
 
-/// Returns the name and the folder of each run that the suite has started.
-pub fn started<'a>(
-    folder: &'a SuiteFolder,
-    record: &'a SuiteRecord,
-) -> impl Iterator<Item = (&'a str, RunFolder)> {
-    let names = record.runs.iter().map(|entry| entry.name.as_str());
-    names.filter_map(|name| Some((name, RunFolder::open(&folder.run(name)).ok()?)))
+/// Loads all runs of a suite that have a report.
+pub fn runs(folder: &SuiteFolder, record: &SuiteRecord) -> Result<Vec<RunResults>, PastError> {
+    let mut runs = Vec::new();
+    for entry in &record.runs {
+        let path = folder.run(&entry.name);
+        if RoundsFolder::exists(&path) {
+            runs.extend(repeated(&entry.name, &path)?);
+        } else if let Ok(started) = RunFolder::open(&path) {
+            runs.extend(run(&entry.name, &started)?);
+        }
+    }
+    Ok(runs)
+}
+
+/// Returns the run in `path` if it has started, or else each started round there, named `NAME/round-N`.
+pub fn started(name: &str, path: &Path) -> Result<Vec<(String, RunFolder)>, FolderError> {
+    if RoundsFolder::exists(path) {
+        let mut rounds = Vec::new();
+        for (round, path) in RoundsFolder::open(path)?.rounds() {
+            rounds.extend(started(&format!("{name}/{}", round_name(round.number)), &path)?);
+        }
+        return Ok(rounds);
+    }
+    match RunFolder::open(path) {
+        Err(FolderError::NotARun(_)) => Ok(Vec::new()),
+        run => Ok(vec![(name.to_owned(), run?)]),
+    }
 }

@@ -4,6 +4,10 @@
 // The share of the fitted CPU time that a write can cost at high rates. docs/costs.md has the measurement.
 const BUSY_WRITE_SHARE = 1 / 3;
 
+// The model leaves out reads, guards, the quota and the controller manager. A test holds these sentences to the published runs.
+const MEASURED_CORES = 'Expect more: where this model predicts up to 0.51 cores, the recommended design used 1.39 on a Xeon at 2.0 GHz, with reads, guards, a quota and the controller manager.';
+const MEASURED_RECOVERY = 'It can take twice as long: where this model predicts up to 41 s, the recommended design needed 89 s.';
+
 // Today's objects may be those of a busy week, so a short retention does not lower their number.
 function plannedObjects({ objects, growth, retention }) {
   const ifAllAreKept = objects + growth * RULES.plannedDays;
@@ -117,7 +121,7 @@ function recoveryText(ends, input, queued) {
     : queued ? `With the priority level, this watch storm needs ${memory(true)}; without it, ${memory(false)}.`
     : `This watch storm needs ${memory(false)}, or ${memory(true)} with the priority level.`;
   const inSeconds = (value) => (value < 2 * RULES.recoverySeconds ? `${Math.ceil(value)} s` : duration(value));
-  const time = `It uses ${range(duration, ends, (end) => end.restart.cpu)} of CPU time, so we predict ${range(inSeconds, ends, recoverySeconds)} on two cores. It can take longer, and above a prediction of ${RULES.recoverySeconds} s, some of our runs did not end.`;
+  const time = `It uses ${range(duration, ends, (end) => end.restart.cpu)} of CPU time, so we predict ${range(inSeconds, ends, recoverySeconds)} on two cores. ${MEASURED_RECOVERY} Above a prediction of ${RULES.recoverySeconds} s, some of our runs did not end.`;
   const { selected, objects } = ends[1].workload;
   const own = `${amount(Math.ceil(selected * objects - 1e-6), 12)} of ${amount(objects, 12)}`;
   const gets = selected < 1 ? `Each watcher gets only its share of the objects again: ${own}.` : 'Each watcher gets all objects again.';
@@ -172,11 +176,11 @@ function measuredLimits(ends, input, model) {
   const withoutWatchers = predict(model, { ...high.workload, subscribers: 0 }).cores;
   const rule = ({ cores }) => {
     if (cores > RULES.maxCores) return { kind: 'no', advice: `That exceeds a machine with ${RULES.maxCores} cores.` };
-    if (cores <= RULES.testedCores) return { kind: 'yes', advice: '' };
+    if (cores <= RULES.publishedCores) return { kind: 'yes', advice: '' };
     const run = withoutWatchers > cores / 2 ? 'threshold-writes' : 'threshold-watchers';
-    return { kind: 'unknown', advice: 'That is more than two cores carried in our tests, so test it.', run };
+    return { kind: 'unknown', advice: 'That is more than our largest published load, so test it.', run };
   };
-  const text = `The writes and their events use ${range(amount, ends, (end) => end.cores)} cores, on ${model.machine}.`;
+  const text = `The writes and their events use ${range(amount, ends, (end) => end.cores)} cores, on ${model.machine}. ${MEASURED_CORES}`;
   const points = [{ ...agreed(rule, ends, input), title: 'CPU', text }];
   if (high.listSeconds > RULES.listSeconds) {
     points.push({

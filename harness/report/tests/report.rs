@@ -236,7 +236,7 @@ fn a_change_of_the_test_is_named_below_the_verdict() {
         run.record.scenario.set = vec![set.into()];
         for head in heads(&run) {
             assert_eq!(
-                [head.contains(set), head.contains("unchanged scenario")],
+                [head.contains(set), head.contains("replaced defaults")],
                 [is_named; 2],
                 "{head}"
             );

@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 
 use kab_evidence::calibration::Calibration;
 use kab_evidence::clock::{ClockAnchor, Mono};
+use kab_evidence::record::{Commit, RoundPlace};
 use kab_lab::assets::Finder;
 use kab_lab::progress::Progress;
 use kab_lab::state::Labs;
@@ -28,6 +29,10 @@ pub struct Request {
     pub program: PathBuf,
     /// The cargo profile with which that binary was built, such as `release`.
     pub profile: &'static str,
+    /// The source of that binary.
+    pub commit: Commit,
+    /// Set if the run is a round of a repeated run. The plan already has the order of that round.
+    pub round: Option<RoundPlace>,
     /// Locates the control plane binaries.
     pub finder: Finder,
     /// The folder with the state of all test clusters.

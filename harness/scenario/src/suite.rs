@@ -14,7 +14,7 @@ use crate::parse::read::{read, yaml_files};
 use crate::parse::tree::{Data, Node};
 use crate::parse::yaml;
 
-pub use crate::model::suite::{Item, Part, Suite, SuiteKind, SuiteMetadata, SuiteSpec};
+pub use crate::model::suite::{Item, MAX_ROUNDS, Part, Suite, SuiteKind, SuiteMetadata, SuiteSpec};
 
 /// Marks a suite on the command line, as in `suite:quick`.
 pub const PREFIX: &str = "suite:";
@@ -54,6 +54,7 @@ pub struct SuiteRun {
     pub name: String,
     /// The validated scenario, with the changes of the suite and of `--set` applied.
     pub loaded: Loaded,
+    pub rounds: u32,
 }
 
 /// Loads a suite and applies `sets` to each scenario. A non-empty `systems` overrides the systems
@@ -69,7 +70,7 @@ pub fn load_suite(
     let file = SuiteFile::read(path_or_name)?;
     let (mut runs, mut problems) = (Vec::<SuiteRun>::new(), Vec::new());
     let mut left_out = Vec::<Problem>::new();
-    for Listed { part, name, scenario, sets, place, .. } in file.list(sets, systems)? {
+    for Listed { part, name, scenario, sets, rounds, place } in file.list(sets, systems)? {
         if runs.iter().any(|run| run.name == name) {
             let message = format!("this suite already contains `{name}`");
             problems
@@ -83,7 +84,7 @@ pub fn load_suite(
                 let new: Vec<_> =
                     unsupported.filter(|one| !left_out.contains(one)).cloned().collect();
                 left_out.extend(new);
-                runs.push(SuiteRun { part, name, loaded });
+                runs.push(SuiteRun { part, name, loaded, rounds });
             }
             Err(errors) if errors.iter().all(Problem::is_unsupported) => {
                 // One reason is enough.
@@ -125,6 +126,7 @@ pub struct Listed {
     pub scenario: String,
     /// The suite's changes to the scenario, as `--set` arguments.
     pub sets: Vec<String>,
+    pub rounds: u32,
     place: Place,
 }
 
@@ -192,6 +194,7 @@ impl SuiteFile {
                 name: item.name.clone().unwrap_or_else(|| stem(&item.scenario)),
                 scenario: resolve_scenario(&self.name, &item.scenario),
                 sets: all_sets(&self.suite, item, sets, systems),
+                rounds: item.repeat.unwrap_or(1),
                 place: node.get("scenario").unwrap_or(node).place.first_line(),
             }));
         }

@@ -6,7 +6,9 @@ use std::collections::BTreeSet;
 use kab_evidence::event::Event;
 use kab_evidence::folder::{FolderError, RunFolder};
 use kab_evidence::jsonl;
-use kab_evidence::record::{CellRecord, RunRecord, RunState, Validity, Verdict, VerdictRecord};
+use kab_evidence::record::{
+    CellRecord, RoundOutcome, RunRecord, RunState, Validity, Verdict, VerdictRecord,
+};
 use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES, REMEDY};
 use kab_scenario::model::picture::Picture;
 use kab_scenario::model::{Claim, Curve, Scenario, Spec, remedy_of};
@@ -52,6 +54,8 @@ pub struct Evaluation {
     pub side_by_side: Vec<SideBySide>,
     /// The highest values that work, if kab searched them.
     pub thresholds: Vec<Threshold>,
+    /// In a repeated run, each planned round; none if it has no report.
+    pub rounds: Vec<Option<Self>>,
 }
 
 /// The evaluation that an earlier kab stored, without its evidence.
@@ -249,6 +253,7 @@ fn evaluate_with(
         tests_operator,
         side_by_side,
         thresholds,
+        rounds: Vec::new(),
     })
 }
 
@@ -354,9 +359,11 @@ impl RunOutcome {
         let valid =
             record.validity.is_valid() && record.cells.iter().all(|c| c.validity.is_valid());
         let complete = valid && record.state == RunState::Complete;
-        if record.verdicts.iter().any(differs) {
+        if record.verdicts.iter().any(differs) || record.rounds.contains(&RoundOutcome::Unexpected)
+        {
             Self::Unexpected
         } else if !complete
+            || record.rounds.iter().any(|round| *round != RoundOutcome::AsExpected)
             || record.verdicts.is_empty()
             || !record.verdicts.iter().all(|v| is_decided(v.verdict))
         {

@@ -8,7 +8,7 @@
 //! | [`findings`] | what the verdicts mean for the scenario's risk, remedies and limits |
 //! | [`differences`] | comparisons between systems, and regressions between runs |
 //!
-//! A stage uses only earlier stages and [`values`]. [`compare()`] and the [`cost`] model work on
+//! A stage uses only earlier stages and [`values`]. [`rounds`], [`compare()`] and the [`cost`] model work on
 //! evaluated runs.
 
 pub mod claims;
@@ -18,6 +18,7 @@ pub mod differences;
 pub mod evaluation;
 pub mod findings;
 pub mod measure;
+pub mod rounds;
 pub mod values;
 
 // Short paths, so that other crates do not depend on the folder layout.
@@ -29,7 +30,7 @@ pub use evaluation::{Evaluation, RunOutcome, StoredRun, evaluate, evaluate_claim
 pub use findings::{experiment, extent, results, risk, threshold, tone};
 pub use measure::measurements::{self, CellMeasurements, StepMeasurements};
 pub use measure::operations::{delivery, kinds, outcome, timeline, waterfall};
-pub use measure::query::{expression, number, path};
+pub use measure::query::{expression, number, path, ratio};
 pub use measure::search::objective;
 pub use measure::{history, marks, server, watch};
 pub use values::value::{self, Nanos, Value};

@@ -13,6 +13,7 @@ fn resumed() -> Synthetic {
     before.steps.truncate(1);
     run.record.resumed.push(Resumption {
         kab_version: "0.1.0".into(),
+        kab_commit: None,
         clock: ClockAnchor {
             monotonic: Mono::from_nanos(5),
             wall: "2026-11-23T08:00:00Z".parse().unwrap(),

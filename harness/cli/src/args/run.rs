@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use kab_scenario::suite::MAX_ROUNDS;
 
 use super::{AssetArgs, ClusterArgs, ServerArgs};
 
@@ -57,6 +58,7 @@ pub struct Init {
     after_help = "The last line of stdout is the path of the run folder. Progress goes to stderr.\n\nExamples:\n  \
                   kab run quickstart\n  kab run suite:nightly --dry-run\n  kab run ./my-scenario.yaml --seed 7\n  \
                   kab run quickstart --system naive,hardened,conventional\n  \
+                  kab run three-backends --repeat 5\n  \
                   kab run quickstart --provider kind\n  \
                   kab run quickstart --set steps.write.load.duration=60s --set cluster.etcd.fsync=false"
 )]
@@ -73,6 +75,9 @@ pub struct Run {
     /// Repeat the random choices of an earlier run by its seed [default: random]
     #[arg(long)]
     pub seed: Option<u64>,
+    /// Run N rounds, each on a new cluster, and report their median and range [default: 1, or `repeat` in a suite]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=i64::from(MAX_ROUNDS)))]
+    pub repeat: Option<u32>,
     /// Test these systems and compare them in one report [default: from the scenario]
     #[arg(long = "system", value_name = "NAME", value_delimiter = ',')]
     pub systems: Vec<String>,

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use kab_evidence::folder::{RunFolder, replace};
+use kab_evidence::rounds::RoundsFolder;
 use kab_evidence::suite::SuiteFolder;
 use kab_report::changes::Compared;
 use kab_report::past;
@@ -19,6 +20,9 @@ use crate::exit::{Exit, Failure, OrExit};
 pub fn run(args: &Compare) -> Result<Exit, Failure> {
     let compared = match [&args.a, &args.b].map(|path| is_suite(path)) {
         [true, true] => compare_suites(&args.a, &args.b)?,
+        [false, false] if RoundsFolder::exists(&args.a) || RoundsFolder::exists(&args.b) => {
+            compare_rounds(&args.a, &args.b)?
+        }
         [false, false] => compare_runs(&args.a, &args.b)?,
         [true, false] => return Err(suite_and_run_error(&args.a, &args.b)),
         [false, true] => return Err(suite_and_run_error(&args.b, &args.a)),
@@ -42,17 +46,30 @@ fn is_suite(path: &Path) -> bool {
     SuiteFolder::exists(path) || Publication::is_in(path)
 }
 
+fn is_run(path: &Path) -> bool {
+    RoundsFolder::exists(path) || RunFolder::open(path).is_ok()
+}
+
+fn scenario_name(run: &Path) -> Result<String, Failure> {
+    let name = match RoundsFolder::exists(run) {
+        true => RoundsFolder::open(run).map(|folder| folder.entry.name),
+        false => RunFolder::open(run)
+            .and_then(|run| run.read_record())
+            .map(|record| record.scenario.name),
+    };
+    name.or_exit(Exit::Usage)
+}
+
 /// Builds the error for comparing a suite with a run. Suggests the suite's run of the same scenario, if any.
 fn suite_and_run_error(suite: &Path, run: &Path) -> Failure {
-    let record = match RunFolder::open(run).and_then(|run| run.read_record()) {
-        Ok(record) => record,
-        Err(error) => return Failure { exit: Exit::Usage, error: error.into() },
+    let same = match scenario_name(run) {
+        Ok(name) => suite.join(name),
+        Err(failure) => return failure,
     };
-    let same = suite.join(record.scenario.name);
     let (suite, run) = (suite.display(), run.display());
-    let hint = match RunFolder::open(&same) {
-        Ok(_) => format!("use the run in the suite: `kab compare {} {run}`", same.display()),
-        Err(_) => "compare two suites, or two runs".to_owned(),
+    let hint = match is_run(&same) {
+        true => format!("use the run in the suite: `kab compare {} {run}`", same.display()),
+        false => "compare two suites, or two runs".to_owned(),
     };
     Failure::usage(format!("{suite} is a suite, but {run} is a single run; {hint}"))
 }
@@ -66,7 +83,8 @@ fn read_suite(path: &Path) -> Result<(String, Vec<RunResults>), Failure> {
         (published.record, runs)
     } else {
         let (folder, record) = SuiteFolder::open(path).or_exit(Exit::Usage)?;
-        let runs = past::started(&folder, &record).map(|(name, run)| results(name, &run));
+        let started = record.runs.iter().filter(|entry| is_run(&folder.run(&entry.name)));
+        let runs = started.map(|entry| results(&entry.name, &folder.run(&entry.name)));
         let runs = runs.collect::<Result<Vec<_>, _>>()?;
         (record, runs)
     };
@@ -87,12 +105,50 @@ fn compare_suites(a: &Path, b: &Path) -> Result<Compared, Failure> {
 }
 
 /// Loads the results of a run from its report, or else evaluates its evidence. Writes nothing.
-fn results(name: &str, folder: &RunFolder) -> Result<RunResults, Failure> {
+fn results(name: &str, path: &Path) -> Result<RunResults, Failure> {
+    if RoundsFolder::exists(path) {
+        let combined = past::repeated(name, path).or_exit(Exit::Usage)?;
+        let path = path.display();
+        return combined.ok_or_else(|| {
+            Failure::usage(format!(
+                "no round in {path} has a report; continue with `kab resume {path}`"
+            ))
+        });
+    }
+    let folder = &RunFolder::open(path).or_exit(Exit::Usage)?;
     if let Some(reported) = past::run(name, folder).or_exit(Exit::Usage)? {
         return Ok(reported);
     }
     let Evaluation { record, cells, .. } = kab_verdict::evaluate(folder).or_exit(Exit::Usage)?;
     Ok(RunResults::new(name, folder, record, cells))
+}
+
+/// Compares the worst verdicts and the medians. One side may be a single run.
+fn compare_rounds(a: &Path, b: &Path) -> Result<Compared, Failure> {
+    let name = scenario_name(a)?;
+    let read = |path: &Path| {
+        let run = results(&name, path)?;
+        let mut rounds = run.cells.iter().flat_map(|cell| &cell.rounds);
+        let lacks_round = run.thresholds.is_empty() && rounds.any(Option::is_none);
+        let path = path.display();
+        if lacks_round || !run.cells.iter().all(|cell| run.is_valid(&cell.cell)) {
+            let error = anyhow::anyhow!(
+                "cannot compare {path}, because measurements are missing or not valid; `kab report {path}` says why"
+            );
+            return Err(Failure { exit: Exit::Inconclusive, error });
+        }
+        let label = match run.record.rounds.len() {
+            0 => run.record.run.clone(),
+            rounds => format!("{path} (the worst verdicts and the medians of {rounds} runs)"),
+        };
+        Ok((label, vec![run]))
+    };
+    let (a, runs_a) = read(a)?;
+    let (b, runs_b) = read(b)?;
+    match changes(&runs_a, &runs_b) {
+        Some(changes) => Ok(Compared { a, b, runs: [runs_a, runs_b], changes, latencies: None }),
+        None => Err(with_exit_code(CompareError::NothingInCommon { a, b })),
+    }
 }
 
 fn compare_runs(a: &Path, b: &Path) -> Result<Compared, Failure> {

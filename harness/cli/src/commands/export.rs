@@ -1,6 +1,7 @@
 //! `kab export`: writes the measurements of a run or suite as CSV files or Prometheus text.
 
-use kab_evidence::folder::{FolderError, RunFolder};
+use kab_evidence::folder::RunFolder;
+use kab_evidence::rounds::RoundsFolder;
 use kab_evidence::suite::SuiteFolder;
 use kab_report::export::{prometheus, tables};
 use kab_report::past;
@@ -35,26 +36,25 @@ pub fn run(args: &Export) -> Result<Exit, Failure> {
     Ok(Exit::AsExpected)
 }
 
-/// Opens the given run, or all started runs of the given suite. Returns each with its name.
+/// Opens the given run, or all started runs and rounds in the given folder. Returns each with its name.
 fn runs(args: &Export) -> Result<Vec<(String, RunFolder)>, Failure> {
-    if !SuiteFolder::exists(&args.dir) {
-        let run = RunFolder::open(&args.dir).or_exit(Exit::Usage)?;
-        let name = run.read_record().or_exit(Exit::Usage)?.scenario.name;
-        return Ok(vec![(name, run)]);
-    }
-    let (folder, record) = SuiteFolder::open(&args.dir).or_exit(Exit::Usage)?;
     let mut runs = Vec::new();
-    for entry in record.runs {
-        match RunFolder::open(&folder.run(&entry.name)) {
-            // The suite has not started this run.
-            Err(FolderError::NotARun(_)) => {}
-            run => runs.push((entry.name, run.or_exit(Exit::Usage)?)),
+    if SuiteFolder::exists(&args.dir) {
+        let (folder, record) = SuiteFolder::open(&args.dir).or_exit(Exit::Usage)?;
+        for entry in record.runs {
+            runs.extend(past::started(&entry.name, &folder.run(&entry.name)).or_exit(Exit::Usage)?);
         }
+    } else if RoundsFolder::exists(&args.dir) {
+        let folder = RoundsFolder::open(&args.dir).or_exit(Exit::Usage)?;
+        runs = past::started(&folder.entry.name, folder.path()).or_exit(Exit::Usage)?;
+    } else {
+        let run = RunFolder::open(&args.dir).or_exit(Exit::Usage)?;
+        runs.push((run.read_record().or_exit(Exit::Usage)?.scenario.name, run));
     }
     if runs.is_empty() {
         let dir = args.dir.display();
         return Err(Failure::usage(format!(
-            "{dir} has no run yet; continue the suite with `kab resume {dir}`"
+            "{dir} has no run yet; continue it with `kab resume {dir}`"
         )));
     }
     Ok(runs)

@@ -22,6 +22,7 @@ pub mod publish;
 pub mod report;
 mod requirements;
 pub mod resume;
+mod rounds;
 pub mod run;
 mod scenario_args;
 pub mod schema;

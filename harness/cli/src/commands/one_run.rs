@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use kab_evidence::clock::{ClockAnchor, Mono};
+use kab_evidence::error::with_causes;
 use kab_evidence::folder::{FolderError, RunFolder};
-use kab_evidence::record::{RunRecord, RunState};
+use kab_evidence::record::{Commit, RunRecord, RunState};
 use kab_lab::state::Labs;
 use kab_report::Rendered;
 use kab_runner::{PendingCleanup, Reopened, Request, RunError, SharedCluster};
@@ -52,7 +53,7 @@ impl Reuse {
     }
 }
 
-/// The place of a run in its suite.
+/// The place of a run in its suite, or among the rounds of a repeated run.
 #[derive(Debug, Clone, Copy)]
 pub struct InSuite<'a> {
     pub index: usize,
@@ -68,6 +69,31 @@ impl InSuite<'_> {
     pub fn print_heading(self) {
         anstream::eprintln!("\n== {} of {}: {}", self.index + 1, self.count, self.name);
     }
+}
+
+pub fn announce(index: usize, count: usize, name: &str) -> InSuite<'_> {
+    let place = InSuite { index, count, name };
+    if is_verbose() {
+        place.print_heading();
+    }
+    place
+}
+
+/// Adds a run's exit code to `exits`. Returns false if the next run must not start: a signal prevents that, a failed run does not.
+pub fn record_exit(name: &str, outcome: Result<Exit, Failure>, exits: &mut Vec<Exit>) -> bool {
+    let exit = outcome.unwrap_or_else(|Failure { exit, error }| {
+        anstream::eprintln!("{name} could not be run: {}", with_causes(&*error));
+        exit
+    });
+    exits.push(exit);
+    exit != Exit::Interrupted
+}
+
+pub fn failed_before_steps(run: &Path) -> bool {
+    RunFolder::open(run).and_then(|run| run.read_record()).is_ok_and(|record| {
+        matches!(record.state, RunState::Failed { .. })
+            && record.cells.iter().all(|cell| cell.steps.is_empty())
+    })
 }
 
 /// Runs `plan`, and writes evidence and report to `out`.
@@ -98,6 +124,11 @@ pub fn request(
     }
     Ok(Request {
         profile: env!("BUILD_PROFILE"),
+        commit: Commit {
+            id: option_env!("BUILD_COMMIT").unwrap_or("unknown").to_owned(),
+            changed: option_env!("BUILD_IS_CHANGED").map(|is_changed| is_changed == "true"),
+        },
+        round: None,
         lab: reuse.lab.clone(),
         shared: reuse.shared.clone(),
         cleanup: PendingCleanup::default(),
@@ -129,7 +160,7 @@ pub fn resume_run(
 }
 
 /// Runs `request`, or resumes `reopened`, until it ends or a signal arrives.
-fn execute(
+pub fn execute(
     request: &Request,
     reopened: Option<Reopened>,
     in_suite: Option<InSuite<'_>>,
@@ -203,7 +234,7 @@ pub fn report_run(folder: &RunFolder) -> Result<Exit, Failure> {
 }
 
 /// Evaluates the run, stores the verdicts in its record, and renders its reports.
-fn write_reports(folder: &RunFolder) -> Result<Rendered, Failure> {
+pub fn write_reports(folder: &RunFolder) -> Result<Rendered, Failure> {
     let evaluation = kab_verdict::evaluate(folder).or_exit(Exit::Environment)?;
     // Another kab process may still be writing a record in the state `running`.
     if evaluation.record.state != RunState::Running {

@@ -46,7 +46,14 @@ pub fn run(args: &Publish) -> Result<Exit, Failure> {
         ),
     })?;
     runs.iter().try_for_each(|run| publication.replace(run)).or_exit(Exit::Usage)?;
-    current.iter().try_for_each(|suite| publication.revise(suite)).or_exit(Exit::Usage)?;
+    if let Some(suite) = &current {
+        for name in publication.revise(suite).or_exit(Exit::Usage)? {
+            anstream::eprintln!(
+                "warning: the steps or settings of {name} have changed since its published run, and its page says so; \
+                 to replace it, run it again and name its folder"
+            );
+        }
+    }
     match publication.write(&args.to, kab_verdict::reevaluate) {
         Err(error @ PublishError::Occupied(_)) => return Err(error).or_exit(Exit::Usage),
         written => written.or_exit(Exit::Environment)?,

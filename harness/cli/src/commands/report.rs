@@ -4,17 +4,21 @@ use std::path::Path;
 
 use kab_evidence::clock::ClockAnchor;
 use kab_evidence::folder::RunFolder;
+use kab_evidence::rounds::RoundsFolder;
 use kab_evidence::suite::SuiteFolder;
 use kab_report::publish::{Publication, RunData};
 
 use super::one_run::{default_out, print_summary, report_run};
-use super::{print, suite};
+use super::{print, rounds, suite};
 use crate::args::Report;
 use crate::exit::{Exit, Failure, OrExit};
 
 pub fn run(args: &Report) -> Result<Exit, Failure> {
     if SuiteFolder::exists(&args.run) {
         return suite::report(&args.run);
+    }
+    if RoundsFolder::exists(&args.run) {
+        return rounds::report(&args.run);
     }
     if Publication::is_in(&args.run) {
         let pages = args.run.display();

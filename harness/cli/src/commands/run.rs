@@ -3,13 +3,13 @@
 use kab_evidence::clock::ClockAnchor;
 use kab_scenario::problem::Problem;
 use kab_scenario::suite::PREFIX;
-use kab_scenario::{Loaded, Plan};
+use kab_scenario::{Loaded, Plan, SuiteRun};
 
 use super::one_run::{Reuse, default_out, start_run, suggest_resume};
 use super::operator_args::operator_overrides;
 use super::requirements::Requirements;
 use super::scenario_args::{load, seed};
-use super::{alarms, durations, print, print_problems, problem_style, suite};
+use super::{alarms, durations, print, print_problems, problem_style, rounds, suite};
 use crate::args::Run;
 use crate::exit::{Exit, Failure, OrExit};
 
@@ -35,12 +35,21 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     let started = ClockAnchor::now();
     let Some((loaded, plan)) = load_and_plan(args)? else { return Ok(Exit::Usage) };
     let name = &loaded.scenario.metadata.name;
+    let rounds = args.repeat.unwrap_or(1);
+    if rounds > 1 {
+        rounds::check_cluster(name, &plan, args)?;
+    }
     let requirements = Requirements::of([(name, &plan)], &args.assets)?;
     let advice = requirements.advice_to_run([&loaded]);
     if args.dry_run {
         let text = plan.describe_with(durations::recorded(&loaded));
         let credentials = &loaded.credentials;
         print(&if credentials.is_empty() { text } else { credentials.redact_assignments(&text) })?;
+        if rounds > 1 {
+            print(&format!(
+                "That is one of {rounds} rounds. Each starts with the next system, and adds 1 to the seed."
+            ))?;
+        }
         print(&requirements.describe())?;
         advice.as_deref().map(print).transpose()?;
         return Ok(Exit::AsExpected);
@@ -52,8 +61,13 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     }
     requirements.announce();
     let out = args.out.clone().unwrap_or_else(|| default_out(name, &started));
-    let reuse = Reuse { lab: args.cluster.lab()?, shared: None };
-    let outcome = start_run(loaded, plan, out.clone(), &reuse, &args.assets, None);
+    let outcome = if rounds > 1 {
+        let run = SuiteRun { part: String::new(), name: name.clone(), loaded, rounds };
+        rounds::start(&suite::entry(&run, plan.seed), &run.loaded, &out, &args.assets)
+    } else {
+        let reuse = Reuse { lab: args.cluster.lab()?, shared: None };
+        start_run(loaded, plan, out.clone(), &reuse, &args.assets, None)
+    };
     suggest_resume(&outcome, &out);
     outcome
 }

@@ -8,6 +8,7 @@ use kab_evidence::clock::ClockAnchor;
 use kab_evidence::error::with_causes;
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::RunState;
+use kab_evidence::rounds::RoundsFolder;
 use kab_evidence::suite::{SUITE_VERSION, SuiteEntry, SuiteFolder, SuiteRecord};
 use kab_report::matrix::{RenderedMatrix, render_matrix};
 use kab_report::output::terminal;
@@ -20,12 +21,13 @@ use kab_scenario::{Loaded, LoadedSuite, Plan, Problems, SuiteRun, load_suite};
 use super::alarms::{self, Reviewed};
 use super::assets::finder;
 use super::one_run::{
-    InSuite, Reuse, default_out, exit_of, report_run, resume_run, start_run, suggest_resume,
+    InSuite, Reuse, announce, default_out, exit_of, failed_before_steps, record_exit, report_run,
+    resume_run, start_run, suggest_resume,
 };
 use super::operator_args::with_operator_credentials;
 use super::requirements::Requirements;
 use super::scenario_args::{seed, source, with_workers};
-use super::{durations, print, print_problems};
+use super::{durations, print, print_problems, rounds};
 use crate::args::{AssetArgs, Resume, Run};
 use crate::exit::{Exit, Failure, OrExit};
 use crate::progress::{StderrProgress, is_verbose};
@@ -33,10 +35,13 @@ use crate::progress::{StderrProgress, is_verbose};
 const NO_BASELINE: &str =
     "The comparison with PostgreSQL and NATS is left out, because kab could not get them.";
 
+const ONE_ROUND: &str =
+    "--reference runs one round of each scenario, and repeats only what looks worse";
+
 const SLOWER_ON_KIND: &str = " On kind, expect a few minutes more for each scenario.";
 
 const AS_EXPECTED: &str = "All verdicts are as expected, and all control checks passed.\n\
-    kab provoked each fault once, so the numbers show what can happen, not how often.";
+    kab provoked each fault on purpose, so the numbers show what can happen, not how often.";
 
 /// A suite whose runs are all planned, so that an invalid one is reported before anything starts.
 struct PlannedSuite {
@@ -50,7 +55,7 @@ struct PlannedSuite {
 /// Runs the suite `name`, or prints its plan with `--dry-run`.
 pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     let started = ClockAnchor::now();
-    let Ok(suite) = load(name, args).inspect_err(print_problems) else {
+    let Ok(mut suite) = load(name, args).inspect_err(print_problems) else {
         return Ok(Exit::Usage);
     };
     for line in suite.left_out_lines() {
@@ -59,7 +64,13 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     if let Some(reference) = &args.reference {
         alarms::check_reference(reference, &suite.suite.metadata.name)?;
     }
+    choose_rounds(&mut suite, args)?;
     let planned = plan(suite, args)?;
+    for (run, plan) in
+        planned.suite.runs.iter().zip(&planned.plans).filter(|(run, _)| run.rounds > 1)
+    {
+        rounds::check_cluster(&run.name, plan, args)?;
+    }
     let (metadata, runs) = (&planned.suite.suite.metadata, &planned.suite.runs);
     let names = runs.iter().map(|run| &run.name);
     let requirements = Requirements::of(names.zip(&planned.plans), &args.assets)?;
@@ -72,7 +83,8 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         return Ok(Exit::AsExpected);
     }
     anstream::eprintln!("suite:{}: {}", metadata.name, metadata.summary);
-    if let Some(duration) = durations::of_suite(name, runs.iter().map(|run| run.name.as_str())) {
+    let each_round = runs.iter().flat_map(|run| (0..run.rounds).map(|_| run.name.as_str()));
+    if let Some(duration) = durations::of_suite(name, each_round) {
         let is_slower = args.cluster.provider == Some(Provider::Kind);
         anstream::eprintln!("{duration}{}", if is_slower { SLOWER_ON_KIND } else { "" });
     }
@@ -93,6 +105,24 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     let outcome = finish(&folder, &record, &exits, reviewed);
     suggest_privileges(&folder, &record, &args.assets)?;
     outcome
+}
+
+/// `--repeat` replaces the members' own `repeat`. With `--reference`, kab repeats only what looks worse.
+fn choose_rounds(suite: &mut LoadedSuite, args: &Run) -> Result<(), Failure> {
+    if args.reference.is_some() && args.repeat.is_some_and(|rounds| rounds > 1) {
+        return Err(Failure::usage(format!("{ONE_ROUND}; omit --repeat or --reference")));
+    }
+    for run in &mut suite.runs {
+        run.rounds = args.repeat.unwrap_or(run.rounds);
+        if args.reference.is_some() && run.rounds > 1 {
+            anstream::eprintln!(
+                "note: `repeat` of {} does not apply, because {ONE_ROUND}",
+                run.name
+            );
+            run.rounds = 1;
+        }
+    }
+    Ok(())
 }
 
 /// With `--reference`, repeats the runs that look worse, and decides the exit code. It loads those again that
@@ -188,13 +218,14 @@ fn run_all(
         let place = announce(index, record.runs.len(), &run.name);
         let outcome = match &record.runs[index].not_run {
             Some(reason) => Ok(skip(place, reason)),
-            None => start_run(
+            None => start(
+                &record.runs[index],
                 run.loaded,
                 plan,
-                folder.run(&run.name),
+                place,
+                &folder.run(&run.name),
                 &reuse,
                 &args.assets,
-                Some(place),
             ),
         };
         if outcome.is_ok()
@@ -209,13 +240,6 @@ fn run_all(
         render_matrix(folder, record).or_exit(Exit::Environment)?;
     }
     Ok(exits)
-}
-
-fn failed_before_steps(run: &Path) -> bool {
-    RunFolder::open(run).and_then(|run| run.read_record()).is_ok_and(|record| {
-        matches!(record.state, RunState::Failed { .. })
-            && record.cells.iter().all(|cell| cell.steps.is_empty())
-    })
 }
 
 fn load(name: &str, args: &Run) -> Result<LoadedSuite, Problems> {
@@ -275,7 +299,7 @@ pub(super) fn record(suite: &LoadedSuite, began: ClockAnchor, seed: u64) -> Suit
     }
 }
 
-fn entry(run: &SuiteRun, seed: u64) -> SuiteEntry {
+pub(super) fn entry(run: &SuiteRun, seed: u64) -> SuiteEntry {
     let loaded = &run.loaded;
     SuiteEntry {
         part: run.part.clone(),
@@ -284,16 +308,9 @@ fn entry(run: &SuiteRun, seed: u64) -> SuiteEntry {
         scenario: source(loaded),
         set: loaded.stored().1,
         seed,
+        repeat: (run.rounds > 1).then_some(run.rounds),
         not_run: None,
     }
-}
-
-fn announce(index: usize, count: usize, name: &str) -> InSuite<'_> {
-    let place = InSuite { index, count, name };
-    if is_verbose() {
-        place.print_heading();
-    }
-    place
 }
 
 fn skip(place: InSuite<'_>, reason: &str) -> Exit {
@@ -302,16 +319,6 @@ fn skip(place: InSuite<'_>, reason: &str) -> Exit {
     }
     anstream::eprintln!("Not run. {reason}");
     Exit::Inconclusive
-}
-
-/// Adds a run's exit code to `exits`. Returns false if the suite must stop: a signal stops it, a failed run does not.
-fn record_exit(name: &str, outcome: Result<Exit, Failure>, exits: &mut Vec<Exit>) -> bool {
-    let exit = outcome.unwrap_or_else(|Failure { exit, error }| {
-        anstream::eprintln!("{name} could not be run: {}", with_causes(&*error));
-        exit
-    });
-    exits.push(exit);
-    exit != Exit::Interrupted
 }
 
 /// Writes the front page, prints the overall answer, and returns the exit code of the review, or else the worst one.
@@ -342,13 +349,14 @@ fn finish(
     if record.lacks_baseline {
         anstream::eprintln!("{NO_BASELINE}");
     }
-    let worst = [Exit::Interrupted, Exit::Environment, Exit::Unexpected, Exit::Inconclusive];
-    let missing = exits.len() < record.runs.len();
-    let open = if missing { Exit::Inconclusive } else { Exit::AsExpected };
-    let exit = worst.into_iter().find(|exit| exits.contains(exit)).unwrap_or(open);
-    for (name, run) in past::started(folder, record) {
+    let exit = Exit::worst(exits, record.runs.len());
+    let started = record
+        .runs
+        .iter()
+        .filter_map(|entry| past::started(&entry.name, &folder.run(&entry.name)).ok());
+    for (name, run) in started.flatten() {
         let Ok(run) = run.read_record() else { continue };
-        anstream::eprint!("{}", terminal::exit_reasons(name, &run, exit == Exit::Inconclusive));
+        anstream::eprint!("{}", terminal::exit_reasons(&name, &run, exit == Exit::Inconclusive));
     }
     if exit == Exit::AsExpected && matrix.rows().any(|row| row.risk.is_some()) {
         anstream::eprintln!("{AS_EXPECTED}");
@@ -383,10 +391,16 @@ fn print_plans(runs: &[SuiteRun], plans: &[Plan]) -> Result<(), Failure> {
             cost.expected = recorded;
             published += 1;
         }
-        all = all + cost;
-        print(&format!("  {:width$}  {cells:>8}, {}", run.name, cost.summary()))?;
+        all = all + (0..run.rounds).map(|_| cost).sum();
+        let rounds = if run.rounds > 1 {
+            format!(", in each of {} rounds", run.rounds)
+        } else {
+            String::new()
+        };
+        print(&format!("  {:width$}  {cells:>8}, {}{rounds}", run.name, cost.summary()))?;
     }
-    let cells: usize = plans.iter().map(|plan| plan.cells.len()).sum();
+    let cells: usize =
+        runs.iter().zip(plans).map(|(run, plan)| run.rounds as usize * plan.cells.len()).sum();
     let note = match published {
         0 => "starting a cluster takes more time in each cell",
         _ if published == runs.len() => "the times are those of the published runs on two cores",
@@ -403,7 +417,9 @@ pub fn report(path: &Path) -> Result<Exit, Failure> {
     let mut exits = Vec::new();
     for entry in &record.runs {
         let run = folder.run(&entry.name);
-        if let Ok(run) = RunFolder::open(&run) {
+        if RoundsFolder::exists(&run) {
+            exits.push(rounds::report(&run)?);
+        } else if let Ok(run) = RunFolder::open(&run) {
             exits.push(report_run(&run)?);
         }
     }
@@ -415,6 +431,12 @@ pub fn resume(args: &Resume) -> Result<Exit, Failure> {
     let (folder, mut record) = SuiteFolder::open(&args.run).or_exit(Exit::Usage)?;
     if let Some(reference) = &args.reference {
         alarms::check_reference(reference, &record.suite)?;
+        if let Some(entry) = record.runs.iter().find(|entry| entry.repeat.is_some()) {
+            let name = &entry.name;
+            return Err(Failure::usage(format!(
+                "{name} has several rounds, but {ONE_ROUND}; omit --reference"
+            )));
+        }
     }
     let mut exits = Vec::new();
     let (count, reuse) = (record.runs.len(), Reuse::for_suite(None));
@@ -480,6 +502,10 @@ fn resume_entry(
     reuse: &Reuse,
     args: &Resume,
 ) -> Result<Exit, Failure> {
+    if RoundsFolder::exists(path) {
+        before_rounds(place, reuse);
+        return rounds::resume(&Resume { run: path.to_owned(), ..args.clone() });
+    }
     let Ok(run) = RunFolder::open(path) else {
         let loaded = kab_scenario::load(&entry.scenario, &with_operator_credentials(&entry.set))
             .or_exit(Exit::Usage)?;
@@ -508,6 +534,32 @@ fn start_entry(
     entry.not_run = Requirements::of([(&entry.name, &plan)], assets)?.unmet(&entry.name);
     match &entry.not_run {
         Some(reason) => Ok(skip(place, reason)),
-        None => start_run(loaded, plan, out.to_owned(), reuse, assets, Some(place)),
+        None => start(entry, loaded, plan, place, out, reuse, assets),
+    }
+}
+
+fn start(
+    entry: &SuiteEntry,
+    loaded: Loaded,
+    plan: Plan,
+    place: InSuite<'_>,
+    out: &Path,
+    reuse: &Reuse,
+    assets: &AssetArgs,
+) -> Result<Exit, Failure> {
+    if entry.repeat.is_none() {
+        return start_run(loaded, plan, out.to_owned(), reuse, assets, Some(place));
+    }
+    before_rounds(place, reuse);
+    rounds::start(entry, &loaded, out, assets)
+}
+
+/// Rounds start their own clusters, which must not compete with the suite's for the CPU.
+fn before_rounds(place: InSuite<'_>, reuse: &Reuse) {
+    if !is_verbose() {
+        place.print_heading();
+    }
+    if let Some(shared) = &reuse.shared {
+        shared.release();
     }
 }

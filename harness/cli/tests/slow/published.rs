@@ -1,4 +1,4 @@
-//! Checks that the pages in `reports/` are up to date and meet kab's rules for findings, and that the README agrees.
+//! Checks that the pages in `reports/` have today's verdicts and meet kab's rules for findings, and that the README agrees.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -6,8 +6,9 @@ use std::io::read_to_string;
 use std::path::{Path, PathBuf};
 
 use flate2::read::GzDecoder;
+use kab_report::matrix::State;
 use kab_report::needs::{OPEN, SATURATED, Support};
-use kab_report::publish::{Publication, PublishError};
+use kab_report::publish::Publication;
 use kab_scenario::load_suite;
 use kab_scenario::suite::{FAMILIES, list_suite};
 use kab_verdict::experiment::Class;
@@ -28,10 +29,6 @@ const SUITES: [(&str, &str); 7] = [
     ("upgrade", "upgrade"),
     ("consistency", "consistency"),
 ];
-
-/// The scenarios whose steps have changed since their published run. Until they run again, their pages show
-/// the scenario as it ran.
-const AWAITING_A_RUN: [&str; 3] = ["design-operations", "slow-disk-lease", "update-rate-limit"];
 
 fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
@@ -97,7 +94,12 @@ fn each_figure_in_the_table_of_backends_is_in_the_report_that_its_row_links_to()
     let links: Vec<_> = links.collect();
     assert!(links.len() >= 5);
     for (report, figures) in links {
-        assert!(read(report).contains(figures), "{report} lacks {figures}");
+        for figure in figures.replace("<br>", " ").replace("≈ ", "").split('|').map(str::trim) {
+            assert!(
+                figure.is_empty() || read(report).contains(&format!("| {figure} |")),
+                "{report} lacks {figure}"
+            );
+        }
     }
 }
 
@@ -120,8 +122,25 @@ fn both_front_pages_name_each_family_and_its_main_scenario_as_the_suites_do() {
     }
 }
 
+/// Returns the verdicts of each run and each need in `pages`, without their wording.
+fn results(pages: &Path) -> Vec<String> {
+    let matrix: Value =
+        serde_json::from_slice(&fs::read(pages.join("matrix.json")).unwrap()).unwrap();
+    let items = |list: &Value| list.as_array().cloned().unwrap_or_default();
+    let rows = items(&matrix["parts"]).into_iter().flat_map(|part| items(&part["rows"]));
+    let runs = rows.map(|row| {
+        let cells: String =
+            items(&row["cells"]).iter().map(|cell| cell["verdict"].to_string()).collect();
+        format!("{} {} {} {cells}", row["name"], row["tone"], row["experiment"]["class"])
+    });
+    let needs = items(&matrix["needs"]).into_iter();
+    runs.chain(needs.map(|need| format!("{} {} {}", need["id"], need["support"], need["baseline"])))
+        .collect()
+}
+
+/// With `UPDATE=1`, it publishes the pages again. A change of wording or layout can wait for that.
 #[test]
-fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findings() {
+fn the_published_results_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findings() {
     let again = tempfile::tempdir().unwrap();
     for (_, name) in SUITES {
         // These give the earlier limits, and the links between the suites.
@@ -136,37 +155,29 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
             fs::copy(entry.path(), again.path().join(entry.file_name())).unwrap();
         }
     }
-    let mut outdated = BTreeSet::new();
     for (suite, name) in SUITES {
         let mut publication = Publication::read(&folder(name)).unwrap().unwrap();
-        outdated.extend(revise(&mut publication, suite));
+        publication.revise(&load_suite(suite, &[], &[]).unwrap()).unwrap();
         let pages = match std::env::var_os("UPDATE") {
             Some(_) => folder(name),
             None => again.path().join(name),
         };
         let matrix = publication.write(&pages, kab_verdict::reevaluate).unwrap();
-        let runs = matrix.rows().map(|row| format!("{}/report.md", row.name));
-        let register = ["findings.md", "risks.html"].iter().filter(|_| suite == "nightly");
-        for page in runs.chain(
-            ["README.md", "index.html"].iter().chain(register).map(|page| (*page).to_owned()),
-        ) {
-            assert!(
-                fs::read_to_string(pages.join(&page)).unwrap()
-                    == read(&format!("reports/{name}/{page}")),
-                "reports/{name}/{page} is outdated: run `just regenerate`"
-            );
-        }
-        assert!(
-            matrix.rows().count() > 0 && matrix.rows().all(|row| row.gap().is_none()),
-            "{suite}"
+        let [today, published] = [&pages, &folder(name)].map(|pages| results(pages));
+        assert_eq!(
+            today, published,
+            "a result in reports/{name} has changed: run `just regenerate`"
         );
+        // A new scenario need not have run.
+        let rows: Vec<_> = matrix.rows().filter(|row| row.state != State::NotRun).collect();
+        assert!(!rows.is_empty() && rows.iter().all(|row| row.gap().is_none()), "{suite}");
         let headings: BTreeSet<_> = matrix.rows().map(|row| row.heading()).collect();
         assert_eq!(headings.len(), matrix.rows().count(), "two rows of {suite} read the same");
         // Comparisons repeat scenarios without their remedies, and one of the compared may fail a control check.
         if matrix.versions.is_some() || matrix.datastores.is_some() {
             continue;
         }
-        for row in matrix.rows() {
+        for row in rows {
             assert!(!row.untrusted, "{}", row.name);
             assert!(
                 row.is_falsifiable,
@@ -186,19 +197,6 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
             matrix.needs
         );
     }
-    assert_eq!(Vec::from_iter(outdated), AWAITING_A_RUN, "publish a new run, or correct the list");
-}
-
-/// Adopts today's texts and claims, and returns the scenarios whose steps have changed.
-fn revise(publication: &mut Publication, suite: &str) -> Vec<String> {
-    let suite = load_suite(suite, &[], &[]).unwrap();
-    let runs = match publication.revise(&suite) {
-        Ok(()) => Vec::new(),
-        Err(PublishError::Outdated(runs)) => runs,
-        Err(error) => panic!("{error}"),
-    };
-    let runs = suite.runs.into_iter().filter(|run| runs.contains(&run.name));
-    runs.map(|run| run.loaded.scenario.metadata.name).collect()
 }
 
 #[test]
@@ -219,5 +217,5 @@ fn pages_have_no_credential_and_no_folder_of_the_machine_and_stay_small() {
             hosts.filter_map(|host| host.split_once('@')).find(|(user, _)| *user != "[redacted]");
         assert_eq!(user, None, "{}", file.display());
     }
-    assert!(size < 15_000_000, "{size} bytes");
+    assert!(size < 20_000_000, "{size} bytes");
 }

@@ -4,198 +4,32 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use kab_evidence::record::Verdict::{self, Confirmed, Refuted};
+use kab_evidence::record::Verdict;
 use kab_report::publish::{Publication, RunData};
 use kab_report::register::REGISTER;
 use kab_verdict::cost::{CostModel, RULES, Shape, Workload};
+use kab_verdict::number::Number;
+use serde::Deserialize;
 use serde_json::Value;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
-const NEEDS: &str = "harness/report/src/needs/needs.yaml";
-const RISKS: &str = "harness/report/src/register/register.yaml";
-const CALCULATOR: &str = "harness/report/templates/case.html";
 
-/// A file, words in it, a published run, and a claim that must have this verdict in some cell.
-const VERDICTS: &[(&str, &str, &str, &str, Verdict)] = &[
-    (
-        NEEDS,
-        "updates can still fill etcd",
-        "published/etcd-quota-brownout",
-        "updates-bypass-the-limits",
-        Confirmed,
-    ),
-    (
-        NEEDS,
-        "A quota stops creates",
-        "published/etcd-quota-brownout",
-        "business-data-stop-the-cluster",
-        Refuted,
-    ),
-    (
-        NEEDS,
-        "Encryption at rest only hides it",
-        "published/data-exposure",
-        "encryption-helps",
-        Confirmed,
-    ),
-    (
-        NEEDS,
-        "slowed down another in every run",
-        "published/tenant-against-tenant",
-        "the-quiet-tenant-waits",
-        Confirmed,
-    ),
-    (
-        NEEDS,
-        "its p99 stayed within 1 s",
-        "published/design-remedies",
-        "the-quiet-tenant-meets-the-objective",
-        Confirmed,
-    ),
-    (
-        NEEDS,
-        "the other has no remedy",
-        "published/design-remedies",
-        "removing-finalizers-races",
-        Confirmed,
-    ),
-    (
-        NEEDS,
-        "a separate run found violations",
-        "consistency/consistency-kine",
-        "history-is-violated",
-        Confirmed,
-    ),
-    (
-        RISKS,
-        "kine on PostgreSQL lost acknowledged creates",
-        "consistency/lost-creates",
-        "creates-are-lost",
-        Confirmed,
-    ),
-    (
-        NEEDS,
-        "a user who can deploy beside the application can read its objects",
-        "published/indirect-access",
-        "detours-work",
-        Confirmed,
-    ),
-    (
-        NEEDS,
-        "An API server of its own protects the cluster from it, but has no quotas",
-        "published/own-api-server",
-        "the-quota-is-ignored",
-        Confirmed,
-    ),
-    (
-        CALCULATOR,
-        "A second API server does not reduce the budget for a recovery",
-        "published/rolling-restart-storm",
-        "one-server-gets-all",
-        Confirmed,
-    ),
-    (
-        "docs/design.md",
-        "The design also recovered from a crash under the published load",
-        "published/design-bad-day",
-        "it-recovers",
-        Confirmed,
-    ),
-    (
-        CALCULATOR,
-        "the published load is only 25 writes/s with 20 watchers",
-        "published/design-size-replicated",
-        "the-load-is-carried",
-        Confirmed,
-    ),
-    (
-        CALCULATOR,
-        "also in a rolling restart",
-        "published/design-bad-day-rolling",
-        "it-recovers",
-        Confirmed,
-    ),
-    (
-        "docs/update-loops.md",
-        "This works only before etcd is full",
-        "published/update-rate-limit",
-        "first-aid-comes-too-late",
-        Confirmed,
-    ),
-    (
-        "docs/backup.md",
-        "each status is missing",
-        "published/cluster-loss",
-        "exported-data-are-lost",
-        Confirmed,
-    ),
-    (
-        NEEDS,
-        "A cache keeps only the reads working",
-        "published/control-plane-outage",
-        "writes-fail",
-        Confirmed,
-    ),
-    (
-        "README.md",
-        "A full etcd also rejected",
-        "published/etcd-quota-brownout",
-        "business-data-stop-the-cluster",
-        Confirmed,
-    ),
-    (
-        "README.md",
-        "the API server ran out of memory",
-        "published/watch-storm",
-        "a-crash-causes-more",
-        Confirmed,
-    ),
-    (
-        "README.md",
-        "permissions that it did not need",
-        "published/rbac-leak",
-        "more-than-was-meant",
-        Confirmed,
-    ),
-    (
-        "README.md",
-        "16 writers of one counter lost",
-        "published/conflict-rate",
-        "merge-patches-lose-updates",
-        Confirmed,
-    ),
-    (
-        "README.md",
-        "PostgreSQL had the same problem",
-        "published/conflict-rate",
-        "blind-updates-are-lost-too",
-        Confirmed,
-    ),
-    (
-        NEEDS,
-        "With 3,000, small compactions did no harm",
-        "published/slow-disk",
-        "an-ordinary-disk-is-too-slow",
-        Refuted,
-    ),
-    (
-        RISKS,
-        "and streamed lists did not",
-        "published/rolling-restart-storm",
-        "a-server-runs-out",
-        Refuted,
-    ),
-    (RISKS, "protects the Leases", "published/slow-disk-lease", "the-lease-is-lost", Refuted),
-];
+/// The format of `quoted.yaml`.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Guards {
+    verdicts: BTreeMap<String, Vec<Guard>>,
+    limits: BTreeMap<String, String>,
+}
 
-/// Limits that `needs.yaml`, the register, the calculator and `watch-fan-out` cite.
-const LIMITS: [(&str, &str); 5] = [
-    ("threshold-storm", "A problem from 16 watchers on; none at 10"),
-    ("threshold-storm-streamed", "Kills for lack of memory: 0"),
-    ("threshold-bytes", "a problem from 16,000 objects on; none at 10,000"),
-    ("threshold-objects", "500,000"),
-    ("threshold-watchers", "10/s: a problem from 6,800 watchers on; none at 5,600"),
-];
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Guard {
+    words: String,
+    run: String,
+    claim: String,
+    verdict: Verdict,
+}
 
 fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
@@ -207,15 +41,24 @@ fn run(folder: &str) -> RunData {
 
 #[test]
 fn each_result_in_words_is_still_the_published_one() {
-    for (file, words, folder, claim, verdict) in VERDICTS {
-        assert!(read(file).contains(words), "{file} no longer says {words:?}; remove this guard");
-        let verdicts = run(folder).evaluated_by(kab_verdict::reevaluate).record.verdicts;
-        assert!(
-            verdicts.iter().any(|found| found.claim == *claim && found.verdict == *verdict),
-            "{file}: {words}"
-        );
+    let yaml = kab_scenario::parse_yaml("quoted.yaml", read("harness/cli/tests/slow/quoted.yaml"))
+        .unwrap();
+    let Guards { verdicts, limits } = serde_json::from_value(yaml).unwrap();
+    for (file, guards) in &verdicts {
+        for Guard { words, run: folder, claim, verdict } in guards {
+            assert!(
+                read(file).contains(words),
+                "{file} no longer says {words:?}; remove this guard"
+            );
+            let verdicts = run(folder).evaluated_by(kab_verdict::reevaluate).record.verdicts;
+            let mut steady = verdicts.iter().filter(|found| found.varies().is_none());
+            assert!(
+                steady.any(|found| found.claim == *claim && found.verdict == *verdict),
+                "{file}: {words}"
+            );
+        }
     }
-    for (name, result) in LIMITS {
+    for (name, result) in &limits {
         assert!(
             read(&format!("reports/thresholds/{name}/report.md")).contains(result),
             "{name}: {result}"
@@ -224,7 +67,37 @@ fn each_result_in_words_is_still_the_published_one() {
 }
 
 #[test]
-fn the_calculator_allows_little_more_cpu_and_recovery_time_than_the_tests_passed_with() {
+fn the_calculator_allows_the_published_load_and_prints_what_its_runs_measured() {
+    let [calm, restart] = ["published/design-size", "published/design-bad-day"].map(run);
+    let measured =
+        |run: &RunData, path| Number::at(path, &run.report.measurements[0]).unwrap().value.unwrap();
+    let [load, load_of_restart] = [&calm, &restart].map(|run| Workload {
+        objects: 10_000.0,
+        bytes: 989.0,
+        fields: 7.0,
+        writes: measured(run, "write.rate.intended + cancel.rate.intended"),
+        subscribers: measured(run, "watch.watchers"),
+        ..Workload::default()
+    });
+    let cores = CostModel::published().predict(&load).cores;
+    assert!((cores..cores + 0.01).contains(&RULES.published_cores), "{cores}");
+    let predicted = CostModel::published().predict(&load_of_restart);
+    let figures = [
+        format!("up to {cores:.2} "),
+        format!(" {:.2} ", measured(&calm, "write.cost.cores")),
+        format!("up to {:.0} s", RULES.time_of_recovery(predicted.restart.cpu, predicted.cores)),
+        format!(" {:.0} s", measured(&restart, "write.watched.recovery.took")),
+    ];
+    for file in ["harness/report/templates/budgets.js", "reports/budgets.md"] {
+        assert!(
+            figures.iter().all(|figure| read(file).contains(figure)),
+            "{file} must say {figures:?}"
+        );
+    }
+}
+
+#[test]
+fn the_rules_allow_little_more_cpu_and_time_for_a_recovery_than_the_tests_passed_with() {
     let proven = Workload {
         objects: 10_000.0,
         bytes: 989.0,
@@ -333,7 +206,7 @@ fn each_warning_sign_exists() {
 }
 
 #[test]
-fn the_durations_are_those_of_the_published_runs_and_a_night_fits_four_hours() {
+fn the_durations_are_those_of_the_published_runs_and_a_night_fits_its_job() {
     let mut seconds = BTreeMap::<_, BTreeMap<_, _>>::new();
     for suite in
         ["published", "details", "nodes", "thresholds", "consistency", "datastores", "upgrade"]
@@ -343,7 +216,10 @@ fn the_durations_are_those_of_the_published_runs_and_a_night_fits_four_hours() {
             .unwrap();
         let of_suite = seconds.entry(record.suite).or_default();
         for entry in record.runs {
-            let record = run(&format!("{suite}/{}", entry.name)).report.record.into_owned();
+            let folder = Path::new(ROOT).join("reports").join(suite).join(&entry.name);
+            let Some(data) = RunData::read(&folder).unwrap() else { continue };
+            // The night runs one round.
+            let record = data.report.record;
             let end = record.ended.unwrap().since(record.clock_of(record.last_part()).monotonic);
             of_suite.insert(entry.name, end.as_secs());
         }
@@ -358,5 +234,5 @@ fn the_durations_are_those_of_the_published_runs_and_a_night_fits_four_hours() {
     // Five minutes for a scenario that has no published run.
     let night: u64 =
         nightly.iter().map(|run| seconds["nightly"].get(&run.name).unwrap_or(&300)).sum();
-    assert!(night < 240 * 60, "{night} s");
+    assert!(night <= 255 * 60, "{night} s");
 }

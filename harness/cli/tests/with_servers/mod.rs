@@ -27,6 +27,7 @@ mod planted_anomalies;
 mod proxies;
 mod quickstart;
 mod random_faults;
+mod rounds;
 mod second_server;
 mod server_metrics;
 mod slow_disk;

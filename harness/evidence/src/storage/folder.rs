@@ -36,6 +36,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 
 use crate::record::{RunRecord, SCHEMA_VERSION, SchemaVersion};
+use crate::rounds::RoundsFolder;
 
 /// The folder of one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -70,7 +71,7 @@ impl RunFolder {
     pub fn create(path: &Path) -> Result<Self, FolderError> {
         fs::create_dir_all(path).map_err(io_error("creating the run folder", path))?;
         let path = path.canonicalize().map_err(io_error("finding", path))?;
-        if path.join("record.json").exists() {
+        if path.join("record.json").exists() || RoundsFolder::exists(&path) {
             return Err(FolderError::Occupied(path));
         }
         Ok(Self(path))

@@ -1,6 +1,7 @@
 //! A file lock that keeps two kab processes from writing to the same run folder.
 
 use std::fs::{File, TryLockError};
+use std::path::Path;
 
 use crate::folder::{FolderError, RunFolder, io_error};
 
@@ -14,12 +15,16 @@ impl RunLock {
     /// # Errors
     /// If another process holds the lock, or the file system cannot lock.
     pub fn take(folder: &RunFolder) -> Result<Self, FolderError> {
-        let path = folder.path().join(".lock");
+        Self::take_at(folder.path())
+    }
+
+    pub(crate) fn take_at(folder: &Path) -> Result<Self, FolderError> {
+        let path = folder.join(".lock");
         let file = File::options().create(true).append(true).open(&path);
         let file = file.map_err(io_error("opening", &path))?;
         match file.try_lock() {
             Ok(()) => Ok(Self(file)),
-            Err(TryLockError::WouldBlock) => Err(FolderError::Busy(folder.path().to_owned())),
+            Err(TryLockError::WouldBlock) => Err(FolderError::Busy(folder.to_owned())),
             Err(TryLockError::Error(error)) => Err(io_error("locking", &path)(error)),
         }
     }

@@ -4,4 +4,5 @@ mod calibrations;
 pub mod folder;
 pub mod jsonl;
 pub mod lock;
+pub mod rounds;
 pub mod suite;

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::clock::ClockAnchor;
 use crate::folder::{FolderError, io_error, write_json};
 use crate::record::SchemaVersion;
+use crate::rounds::RoundsFolder;
 
 /// The version of [`SuiteRecord`]'s format in newly written files.
 pub const SUITE_VERSION: SchemaVersion = SchemaVersion(1);
@@ -59,6 +60,9 @@ pub struct SuiteEntry {
     pub set: Vec<String>,
     /// The seed of all random choices.
     pub seed: u64,
+    /// The number of rounds, if there are several.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repeat: Option<u32>,
     /// Why the machine could not start this run, in full sentences.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub not_run: Option<String>,
@@ -78,7 +82,7 @@ impl SuiteFolder {
     /// suite or a run.
     pub fn create(path: &Path, record: &SuiteRecord) -> Result<Self, FolderError> {
         std::fs::create_dir_all(path).map_err(io_error("creating the suite's folder", path))?;
-        if Self::exists(path) || path.join("record.json").exists() {
+        if Self::exists(path) || RoundsFolder::exists(path) || path.join("record.json").exists() {
             return Err(FolderError::Occupied(path.to_owned()));
         }
         let folder = Self(path.canonicalize().map_err(io_error("finding", path))?);

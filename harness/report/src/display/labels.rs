@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use kab_evidence::record::{CellRecord, Verdict};
+use kab_evidence::record::{CellRecord, Tally, Verdict};
 use kab_scenario::model::Datastore;
 use kab_verdict::axes::{Axes, axes};
 use kab_verdict::experiment::Class;
@@ -68,6 +68,18 @@ impl Status {
     /// For a run that found no problem, although a verdict differs from its `expect`.
     pub const UNEXPECTED: Self = Self { tone: Tone::Neutral, sign: "!", words: "not as expected" };
 
+    /// For a repeated run without a problem, whose rounds gave different verdicts.
+    pub const DISAGREEMENT: Self =
+        Self { tone: Tone::Neutral, sign: "~", words: "rounds disagree" };
+
+    /// Takes the tick from good news that only some rounds gave.
+    pub const fn unless_varying(self, varies: Option<Tally>) -> Self {
+        match (self.tone, varies) {
+            (Tone::Good, Some(_)) => Self { words: self.words, ..Self::DISAGREEMENT },
+            _ => self,
+        }
+    }
+
     /// Returns "problem", "no problem" or "not decided".
     pub const fn of(tone: Tone) -> Self {
         let (sign, words) = match tone {
@@ -101,6 +113,11 @@ impl Status {
         };
         Self { tone: Tone::Neutral, sign, words }
     }
+}
+
+/// Adds to the `words` of a verdict in how many rounds it held: `problem in 2 of 3 runs`.
+pub(crate) fn with_tally(words: &str, varies: Option<Tally>) -> String {
+    varies.map_or_else(|| words.to_owned(), |tally| format!("{words} {tally}"))
 }
 
 /// Returns the sentence that follows a claim's status. A neutral claim does not use `otherwise`, because after the

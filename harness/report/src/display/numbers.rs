@@ -4,6 +4,7 @@ pub use kab_evidence::counts::counted;
 use kab_verdict::Nanos;
 use kab_verdict::distribution::Summary;
 use kab_verdict::number::{Number, Unit};
+use kab_verdict::ratio::{Bound, Ratio};
 use kab_verdict::value::{bytes, grouped, significant};
 
 /// How an absent value is written.
@@ -56,6 +57,46 @@ pub fn rough(number: &Number) -> String {
     match (number.unit, number.value) {
         (Unit::Seconds, Some(seconds)) if !number.is_beyond_deadline => rough_time(seconds),
         _ => number.text.clone(),
+    }
+}
+
+/// Returns the lowest and the highest round of a repeated run, if they differ: `7.7 ms to 9.1 ms`.
+pub fn extremes(number: &Number) -> Option<String> {
+    let (lowest, highest) = number.extremes()?;
+    let [lowest, highest] = [lowest, highest].map(rough);
+    (lowest != highest).then(|| format!("{lowest} to {highest}"))
+}
+
+/// Like [`rough`], followed by the [`extremes`] in brackets.
+pub fn with_extremes(number: &Number) -> String {
+    match extremes(number) {
+        Some(range) => format!("{} ({range})", rough(number)),
+        None => rough(number),
+    }
+}
+
+/// Returns the words before a ratio of which kab knows only one end.
+pub const fn bound_words(ratio: &Ratio) -> &'static str {
+    match ratio.bound {
+        Some(Bound::AtLeast) => "at least ",
+        Some(Bound::AtMost) => "at most ",
+        None => "",
+    }
+}
+
+/// Formats a ratio with two significant digits: `8.4 (8.2 to 9.3)`.
+pub fn ratio_with_range(ratio: &Ratio) -> String {
+    let [median, lowest, highest] = [ratio.median, ratio.lowest, ratio.highest].map(|value| {
+        let rounded: f64 = format!("{value:.1e}").parse().unwrap_or(value);
+        let decimals =
+            [10.0, 1.0, 0.1, 0.01].iter().filter(|limit| rounded.abs() < **limit).count();
+        if rounded == 0.0 { "0".to_owned() } else { format!("{rounded:.decimals$}") }
+    });
+    let bound = bound_words(ratio);
+    if lowest == highest {
+        format!("{bound}{median}")
+    } else {
+        format!("{bound}{median} ({lowest} to {highest})")
     }
 }
 

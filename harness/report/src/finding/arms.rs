@@ -4,11 +4,12 @@
 use kab_verdict::axes::{axes, sentence};
 use kab_verdict::experiment::{Arm, Class, Effect, Experiment, RemedyArm};
 use kab_verdict::number::Number;
+use kab_verdict::ratio::Ratio;
 use kab_verdict::tone::Tone;
 use kab_verdict::value::percent;
 
 use crate::display::labels::{self, Status};
-use crate::display::numbers::rough;
+use crate::display::numbers::{bound_words, rough};
 use crate::display::prose::{Prose, prose};
 
 pub(crate) const NOT_RUN: Status = Status { tone: Tone::Neutral, sign: "–", words: "not run" };
@@ -40,11 +41,14 @@ pub struct ArmRow {
 impl ArmRow {
     fn new(name: &str, arm: Option<&Arm>, notes: &[String]) -> Self {
         let values = arm.map(|arm| axes(&arm.axes, "")).filter(|values| !values.is_empty());
+        let varies = arm.and_then(|arm| arm.varies);
+        let status = arm.map_or(NOT_RUN, |arm| Status::of_verdict(arm.tone, arm.verdict));
+        let tally = varies.map(|tally| format!("{} {tally}.", sentence(status.words)));
         Self {
             name: values.map_or_else(|| name.to_owned(), |values| format!("{name} ({values})")),
-            status: arm.map_or(NOT_RUN, |arm| Status::of_verdict(arm.tone, arm.verdict)),
+            status: status.unless_varying(varies),
             number: arm.and_then(|arm| arm.number.clone()),
-            notes: notes.iter().map(|note| prose(note)).collect(),
+            notes: tally.iter().chain(notes).map(|note| prose(note)).collect(),
         }
     }
 
@@ -94,7 +98,7 @@ fn baseline_lacks_remedy(experiment: &Experiment) -> bool {
 pub(crate) fn variant_status(experiment: &Experiment, arm: &Arm) -> Status {
     match arm.tone == Tone::Bad && baseline_lacks_remedy(experiment) {
         true => NO_REMEDY_TESTED,
-        false => Status::of_verdict(arm.tone, arm.verdict),
+        false => Status::of_verdict(arm.tone, arm.verdict).unless_varying(arm.varies),
     }
 }
 
@@ -119,19 +123,19 @@ pub(crate) fn baseline(experiment: &Experiment) -> ArmRow {
         row.notes.push(prose("The same problem occurred. kab tested no remedy for it here."));
     }
     let ratio = shared_ratio(experiment);
-    row.notes
-        .extend(ratio.map(|ratio| {
-            prose(&format!("On Kubernetes, the number is {ratio:.1} times as high."))
-        }));
+    row.notes.extend(
+        ratio.map(|ratio| prose(&format!("On Kubernetes, the number is {ratio} times as high."))),
+    );
     row
 }
 
 /// Returns by which factor a shared problem is larger on Kubernetes. Each system's verdict compares it only with
 /// itself, so the class hides this.
-pub(crate) fn shared_ratio(experiment: &Experiment) -> Option<f64> {
-    let value = |arm: &Arm| arm.number.as_ref()?.value.filter(|value| *value > 0.0);
-    let ratio = value(&experiment.problem)? / value(experiment.baseline.as_ref()?)?;
-    (experiment.class == Some(Class::Shared) && ratio >= NOTABLE_RATIO).then_some(ratio)
+pub(crate) fn shared_ratio(experiment: &Experiment) -> Option<String> {
+    let baseline = experiment.baseline.as_ref()?;
+    let ratio = Ratio::of(experiment.problem.number.as_ref()?, baseline.number.as_ref()?)?;
+    (experiment.class == Some(Class::Shared) && ratio.median >= NOTABLE_RATIO)
+        .then(|| format!("{}{:.1}", bound_words(&ratio), ratio.median))
 }
 
 /// Returns the sentence that says who can apply `remedy` on a managed cluster.

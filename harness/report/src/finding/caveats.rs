@@ -13,7 +13,7 @@ use kab_verdict::{Evaluation, StepMeasurements};
 use super::{headline_cell, lead_system};
 
 /// Describes how reliable the finding is: sample count, confidence interval, control checks and repetitions.
-pub fn certainty(risk: &Risk) -> Vec<String> {
+pub fn certainty(risk: &Risk, record: &RunRecord) -> Vec<String> {
     let risk = risk.found();
     let Some((_, system)) = lead_system(&risk) else { return Vec::new() };
     let number = headline_cell(&risk, system).and_then(|cell| cell.number.as_ref());
@@ -50,7 +50,13 @@ pub fn certainty(risk: &Risk) -> Vec<String> {
         }
         None => {}
     }
-    sentences.push("Measured once: another run may give other numbers.".to_owned());
+    sentences.push(match record.rounds.len() {
+        0 => "Measured once: another run may give other numbers.".to_owned(),
+        rounds if risk.rounds_disagree => {
+            format!("Some verdicts differ between the {rounds} runs.")
+        }
+        rounds => format!("All {rounds} runs gave the same verdicts."),
+    });
     sentences
 }
 

@@ -17,6 +17,7 @@ use kab_verdict::RunOutcome;
 use kab_verdict::axes::{Axes, amount, axes, longest, sentence};
 use kab_verdict::experiment::{Class, KUBERNETES};
 use kab_verdict::number::Number;
+use kab_verdict::ratio::Ratio;
 use kab_verdict::risk::{CellFinding, Risk, SystemFinding};
 use kab_verdict::threshold::Threshold;
 use kab_verdict::tone::Tone;
@@ -26,7 +27,7 @@ pub use tested_range::TestedRange;
 use tested_range::tested_range;
 
 use crate::display::labels::{self, Status};
-use crate::display::numbers::rough;
+use crate::display::numbers::{bound_words, rough, with_extremes};
 use crate::display::prose::{Prose, prose};
 use crate::display::thresholds;
 
@@ -37,7 +38,7 @@ pub struct Finding {
     pub title: Prose,
     pub status: Status,
     /// The verdict in words, such as "Problem found".
-    pub verdict: &'static str,
+    pub verdict: String,
     /// What all verdicts of the run mean for its exit code. Only with `AsExpected` can the status be good.
     pub outcome: RunOutcome,
     /// The scenario's most important measurement.
@@ -86,6 +87,8 @@ pub struct Headline {
 pub struct SystemRow {
     pub system: String,
     pub status: Status,
+    /// The words of the status, with the number of rounds if they disagree.
+    pub verdict: String,
     pub number: Option<Number>,
     /// The axis values of the cell in which the number was measured.
     pub cell: String,
@@ -102,7 +105,7 @@ impl Finding {
         let status = Status { sign: "•", words: "limit found", ..Status::of(Tone::Neutral) };
         Some(Self {
             title: prose(&format!("{}: {meet} meet the objective", sentence(&first.what))),
-            verdict: if is_found { "Limit found" } else { "No limit found" },
+            verdict: if is_found { "Limit found" } else { "No limit found" }.to_owned(),
             status,
             extent: Vec::new(),
             best: Tone::Neutral,
@@ -121,7 +124,7 @@ impl Finding {
             Some(Headline {
                 // Charts cannot format code spans.
                 what: sentence(what.replace('`', "").trim_end_matches(", count")),
-                text: rough(cell.number.as_ref()?),
+                text: with_extremes(cell.number.as_ref()?),
                 measured_in: match (labels::system(id), at.as_str()) {
                     (system, "") => system.to_owned(),
                     // "Hardened; without encryption" would contradict itself.
@@ -139,6 +142,9 @@ impl Finding {
             }
             (Tone::Bad, _) => (own, "Problem found"),
             (Tone::Good, _) => match outcome {
+                RunOutcome::AsExpected if risk.rounds_disagree => {
+                    (Status::DISAGREEMENT, "The rounds disagree on another verdict")
+                }
                 RunOutcome::AsExpected => (own, "No problem found"),
                 RunOutcome::Unexpected => {
                     (Status::UNEXPECTED, "A claim did not come out as expected")
@@ -152,7 +158,7 @@ impl Finding {
         Some(Self {
             title: title(risk, lead),
             status,
-            verdict,
+            verdict: labels::with_tally(verdict, lead.varies),
             outcome,
             number,
             extent: lead.extent(),
@@ -255,14 +261,14 @@ fn best_design(risk: &Risk) -> Option<(&str, &SystemFinding)> {
 }
 
 /// Returns how many times the baseline's headline number is that of `lead`, if both have one and reached a verdict.
-fn baseline_ratio(risk: &Risk, lead: &SystemFinding) -> Option<f64> {
-    let value = |system: &SystemFinding| {
-        let value = system.decisive()?.number.as_ref()?.value?;
-        (system.verdict != Verdict::Inconclusive && value > 0.0).then_some(value)
-    };
+fn baseline_ratio(risk: &Risk, lead: &SystemFinding) -> Option<Ratio> {
+    fn number(system: &SystemFinding) -> Option<&Number> {
+        let number = system.decisive()?.number.as_ref()?;
+        (system.verdict != Verdict::Inconclusive && number.value? > 0.0).then_some(number)
+    }
     let baseline = risk.systems.get(System::Conventional.name())?;
     best_design(risk)?;
-    Some(value(baseline)? / value(lead)?)
+    Ratio::of(number(baseline)?, number(lead)?)
 }
 
 /// Returns the scenario's title, or its opposite if the run refuted it. A title with a ratio is true of either verdict.
@@ -271,8 +277,13 @@ fn title(risk: &Risk, lead: &SystemFinding) -> Prose {
     if let Some(title) = risk.title.as_ref().filter(|title| title.contains(RATIO))
         && let Some(ratio) = baseline_ratio(risk, lead)
     {
-        let decimals = usize::from(ratio < 3.0);
-        return prose(&title.replace(RATIO, &format!("{ratio:.decimals$}")));
+        let decimals = usize::from(ratio.median < 3.0);
+        let text = format!("{}{:.decimals$}", bound_words(&ratio), ratio.median);
+        let title = match ratio.bound {
+            Some(_) => title.replace("about {ratio}", RATIO),
+            None => title.clone(),
+        };
+        return prose(&title.replace(RATIO, &text));
     }
     let title = match &lead.statement {
         Some(own) => labels::sentence(own, lead.otherwise.as_deref(), lead.tone, lead.verdict),
@@ -318,9 +329,12 @@ fn rows(risk: &Risk, shown: Option<&CellFinding>) -> Vec<SystemRow> {
                 cell.tone == result.tone && shown.is_some_and(|shown| shown.axes == cell.axes)
             });
             let cell = same.or_else(|| result.decisive());
+            let status =
+                Status::of_verdict(result.tone, result.verdict).unless_varying(result.varies);
             SystemRow {
                 system: labels::system(id).to_owned(),
-                status: Status::of_verdict(result.tone, result.verdict),
+                status,
+                verdict: labels::with_tally(status.words, result.varies),
                 number: cell.and_then(|cell| cell.number.clone()),
                 cell: cell.map(|cell| axes(&cell.axes, "")).unwrap_or_default(),
             }

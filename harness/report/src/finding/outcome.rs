@@ -26,8 +26,7 @@ fn why_not_as_expected(record: &RunRecord) -> Option<String> {
     if RunOutcome::of(record) == RunOutcome::AsExpected {
         return None;
     }
-    let of_cells = record.cells.iter().flat_map(|cell| &cell.validity.invalid_because);
-    if let Some(problem) = record.validity.invalid_because.iter().chain(of_cells).next() {
+    if let Some(problem) = first_validity_problem(record) {
         // Without any verdict, the page's answer gives that problem.
         return (!decided.is_empty())
             .then(|| format!("Some measurements are not valid. {problem}"));
@@ -42,6 +41,19 @@ fn why_not_as_expected(record: &RunRecord) -> Option<String> {
         None if decided.is_empty() => None,
         None => Some("The run stopped before it had tested each setup.".to_owned()),
     }
+}
+
+fn first_validity_problem(record: &RunRecord) -> Option<&String> {
+    let of_cells = record.cells.iter().flat_map(|cell| &cell.validity.invalid_because);
+    record.validity.invalid_because.iter().chain(of_cells).next()
+}
+
+/// Returns the problem that left a run without any verdict, which [`reservations`] leave to the page's answer.
+pub fn why_no_verdict(record: &RunRecord) -> Option<String> {
+    let problem = first_validity_problem(record)?;
+    let is_undecided =
+        record.verdicts.iter().all(|verdict| verdict.verdict == Verdict::Inconclusive);
+    is_undecided.then(|| problem.clone())
 }
 
 fn name(verdict: &VerdictRecord, record: &RunRecord) -> String {

@@ -72,8 +72,16 @@ mod tests {
         let report = serde_json::from_value(json!({ "record": record, "risk": risk })).unwrap();
         let text = String::new;
         let (part, name, question, scenario) = (text(), text(), text(), text());
-        let entry =
-            SuiteEntry { part, name, question, scenario, set: Vec::new(), seed: 1, not_run: None };
+        let entry = SuiteEntry {
+            part,
+            name,
+            question,
+            scenario,
+            set: Vec::new(),
+            seed: 1,
+            repeat: None,
+            not_run: None,
+        };
         let cases = cases(&Row::read(&entry, &Some(report)));
         let failed = |case: &TestCase| matches!(case.status, TestCaseStatus::NonSuccess { .. });
         assert_eq!(cases.iter().map(failed).collect::<Vec<_>>(), [false, true]);

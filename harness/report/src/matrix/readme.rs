@@ -191,12 +191,11 @@ fn result(status: Status, number: Option<&Number>) -> String {
 fn problem_cell(experiment: &Experiment) -> String {
     let ArmRow { status, number, .. } = arms::problem(experiment);
     let mut cell = result(status, number.as_ref());
+    cell.extend(experiment.problem.varies.map(|tally| format!("<br>{} {tally}", status.words)));
     if !experiment.problem.axes.is_empty() {
         cell += &format!("<br>{}", escape(&axes(&experiment.problem.axes, "")));
     }
-    cell.extend(
-        arms::shared_ratio(experiment).map(|ratio| format!("<br>{ratio:.1} times as high")),
-    );
+    cell.extend(arms::shared_ratio(experiment).map(|ratio| format!("<br>{ratio} times as high")));
     cell
 }
 
@@ -230,6 +229,8 @@ fn baseline_cell(experiment: &Experiment) -> String {
     if status == arms::NO_REMEDY_TESTED && number.is_some() {
         cell += &format!("<br>{}", status.words);
     }
+    let varies = experiment.baseline.as_ref().and_then(|arm| arm.varies);
+    cell.extend(varies.map(|tally| format!("<br>{} {tally}", status.words)));
     for BaselineVariant { name, result: arm } in &experiment.baseline_variants {
         let status = arms::variant_status(experiment, arm);
         cell += &format!("<br>{} {}", result(status, arm.number.as_ref()), escape(name));

@@ -195,7 +195,7 @@ impl Row {
             system: system.clone(),
             verdict: found.verdict.to_string(),
             tone: found.tone,
-            symbol: Status::of_verdict(found.tone, found.verdict).sign,
+            symbol: Status::of_verdict(found.tone, found.verdict).unless_varying(found.varies).sign,
             statement: found.statement.clone(),
             reason: found.reason.clone(),
             headline: found.headline.clone(),
@@ -230,7 +230,7 @@ impl Row {
         match (&self.state, &self.finding) {
             (State::NotRun, _) => (open, "Not run"),
             (State::Broken(_), _) => (open, "Not completed"),
-            (State::Complete, Some(found)) => (found.status, found.verdict),
+            (State::Complete, Some(found)) => (found.status, &found.verdict),
             (State::Complete, None) => (Status::of(Tone::Neutral), "No claim was evaluated"),
         }
     }

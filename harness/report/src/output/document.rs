@@ -14,6 +14,7 @@ use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 
 use crate::picture::Picture;
+use crate::rounds::{self, RepeatedNumber};
 
 /// The version of [`Document`]'s format that this build of kab writes.
 pub const REPORT_VERSION: SchemaVersion = SchemaVersion(1);
@@ -44,6 +45,9 @@ pub struct Document<'a> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "serde_json::Value")]
     pub picture: Option<serde_json::Value>,
+    /// The main numbers of a repeated run. `measurements` has only those of the round that the record names.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub repeated: Vec<RepeatedNumber>,
     /// The claims that were evaluated.
     pub claims: Cow<'a, [Claim]>,
     /// Events of the run, such as process starts, faults and warnings.
@@ -71,6 +75,7 @@ pub fn json(evaluation: &Evaluation) -> Result<String, serde_json::Error> {
         risk: evaluation.risk.as_ref().map(Cow::Borrowed),
         thresholds: Cow::Borrowed(&evaluation.thresholds),
         picture: Picture::of(evaluation).map(serde_json::to_value).transpose()?,
+        repeated: rounds::numbers(evaluation),
         claims: Cow::Borrowed(&evaluation.claims),
         events: Cow::Borrowed(&evaluation.events),
         notes: Cow::Borrowed(&evaluation.notes),

@@ -24,7 +24,7 @@ use crate::page::{Card, HistorySection, Page};
 pub fn verdicts(page: &Page) -> String {
     let mut lines = vec![match &page.finding {
         Some(found) => {
-            format!("{}: {}", coloured(found.status, found.verdict), plain_text(&found.title))
+            format!("{}: {}", coloured(found.status, &found.verdict), plain_text(&found.title))
         }
         None => plain_text(&page.answer.0),
     }];
@@ -207,7 +207,7 @@ fn claim(card: &Card, lines: &mut Vec<String>) {
             cells => format!(" [{}]", sanitize(cells)),
         };
         let (status, sentence) = (outcome.status, plain_text(&outcome.sentence));
-        let status = coloured(status, &format!("{check}{}", status.words));
+        let status = coloured(status, &format!("{check}{}", outcome.verdict));
         lines.push(format!("{status}: {sentence}{cells}"));
         lines.extend(outcome.reasons.iter().map(|reason| format!("  {}", plain_text(reason))));
     }
@@ -255,14 +255,18 @@ fn plain_text(fragments: &[Fragment]) -> String {
     fragments.iter().map(|part| sanitize(&part.text)).collect()
 }
 
-/// Renders the comparison of systems and the cost tables. Empty if the page has neither.
+/// Renders the comparison of systems and the cost tables. Empty if the page has neither. A repeated run shows its
+/// rounds instead.
 pub fn side_by_side(page: &Page) -> String {
+    let captioned = |table: &Table| format!("{}\n\n{}", sanitize(&table.caption), aligned(table));
+    if let Some(rounds) = &page.rounds {
+        let tables = rounds.values.iter().chain(&rounds.ratios).chain(&rounds.results);
+        return tables.map(captioned).collect::<Vec<_>>().join("\n");
+    }
     let sections = page.systems.iter();
     let tables =
         sections.map(|item| format!("{}\n\n{}", sanitize(&item.title), aligned(&item.numbers)));
-    let costs =
-        page.costs.iter().map(|item| format!("{}\n\n{}", sanitize(&item.caption), aligned(item)));
-    tables.chain(costs).collect::<Vec<_>>().join("\n")
+    tables.chain(page.costs.iter().map(captioned)).collect::<Vec<_>>().join("\n")
 }
 
 /// Renders `table` with aligned columns. A cell may span several lines.

@@ -9,7 +9,7 @@ use kab_verdict::tone::{Tone, truth};
 use kab_verdict::{CellMeasurements, Evaluation};
 
 use crate::display::labels::{self, Status, cell_name};
-use crate::display::numbers::rough;
+use crate::display::numbers::with_extremes;
 use crate::display::prose::{Prose, code, prose};
 use crate::ordered;
 
@@ -57,6 +57,8 @@ impl Card {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
     pub status: Status,
+    /// The words of the status, with the number of rounds if they disagree.
+    pub verdict: String,
     /// The claim or its opposite, depending on the verdict.
     pub sentence: Prose,
     /// Names the cells. Empty if the result applies to all.
@@ -118,7 +120,8 @@ fn card(evaluation: &Evaluation, claim: &Claim) -> Option<Card> {
             cell: cells().find(|(cell, _)| cell.id == verdict.cell),
             status: match claim.control {
                 true => Status::of_control(verdict.verdict, verdict.as_expected()),
-                false => Status::of_verdict(Tone::of(claim, verdict.verdict), verdict.verdict),
+                false => Status::of_verdict(Tone::of(claim, verdict.verdict), verdict.verdict)
+                    .unless_varying(verdict.varies()),
             },
             sentence: match claim.control {
                 true => truth(&claim.statement, claim.otherwise.as_deref(), verdict.verdict),
@@ -137,7 +140,9 @@ fn card(evaluation: &Evaluation, claim: &Claim) -> Option<Card> {
     let surprise = |entry: &CellVerdict<'_>| {
         let expected =
             entry.verdict.expected.map(|verdict| verdict.to_string()).unwrap_or_default();
-        let (cell, verdict) = (name(entry), entry.verdict.verdict);
+        let cell = name(entry);
+        let verdict =
+            labels::with_tally(&entry.verdict.verdict.to_string(), entry.verdict.varies());
         format!("{cell}: the scenario expects this claim to be {expected}, and it is {verdict}.")
     };
     let mut rules: Vec<_> = claim.needs.iter().map(|need| ("needs", code(need))).collect();
@@ -145,7 +150,7 @@ fn card(evaluation: &Evaluation, claim: &Claim) -> Option<Card> {
     let number = match (&claim.shows, &all[..]) {
         (Some(shows), [CellVerdict { cell: Some((cell, measured)), .. }]) => {
             Number::headline(shows, &cell.axes, measured).map(|number| {
-                format!("{}: {}", sentence(&shows.what.replace('`', "")), rough(&number))
+                format!("{}: {}", sentence(&shows.what.replace('`', "")), with_extremes(&number))
             })
         }
         _ => None,
@@ -214,7 +219,8 @@ fn detail(entry: &CellVerdict<'_>) -> Detail {
 
 /// Groups the cells that have the same result.
 fn outcomes(all: &[CellVerdict<'_>]) -> Vec<Outcome> {
-    let groups = ordered::group(all.iter().map(|entry| (&entry.sentence, entry)));
+    let groups =
+        ordered::group(all.iter().map(|entry| ((&entry.sentence, entry.verdict.varies()), entry)));
     let of_system =
         |system: &str| all.iter().filter(|entry| entry.verdict.system == system).count();
     let outcome = |group: &Vec<&CellVerdict<'_>>| {
@@ -228,6 +234,7 @@ fn outcomes(all: &[CellVerdict<'_>]) -> Vec<Outcome> {
         });
         Outcome {
             status: group[0].status,
+            verdict: labels::with_tally(group[0].status.words, group[0].verdict.varies()),
             sentence: prose(&group[0].sentence),
             cells: match whole == group.len() {
                 true if group.len() == all.len() => String::new(),
@@ -296,7 +303,7 @@ fn grid(claim: &Claim, all: &[CellVerdict<'_>]) -> Option<Grid> {
 }
 
 /// Returns the first measurement in the claim's `confirmed` rule.
-fn main_measurement(claim: &Claim, verdict: &VerdictRecord) -> Option<String> {
+pub(crate) fn main_measurement(claim: &Claim, verdict: &VerdictRecord) -> Option<String> {
     let place = |path: &&String| claim.confirmed.find(path.as_str());
     let named = verdict.measurements.keys().filter(|path| place(path).is_some());
     // `a.p99` also matches at the start of `a.p999`, so prefer the longer path.

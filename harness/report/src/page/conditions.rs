@@ -203,6 +203,7 @@ pub(super) fn valid_for(record: &RunRecord) -> String {
         let members = if conditions.etcd_members == 1 { "member" } else { "members" };
         parts.push(format!("{} etcd {members}", conditions.etcd_members));
     }
+    parts.extend(record.kab_commit.as_ref().map(|commit| format!("kab's commit {commit}")));
     parts.join(", ")
 }
 

@@ -23,7 +23,7 @@ pub(crate) const METHOD: [&str; 5] = [
 
 pub(super) fn limitations(evaluation: &Evaluation) -> Vec<String> {
     let mut limitations = Vec::new();
-    if !evaluation.side_by_side.is_empty() {
+    if !evaluation.side_by_side.is_empty() && evaluation.rounds.is_empty() {
         limitations.push("The systems ran one after the other, each once: other work of the machine may be the cause of a difference. CPU time and bytes written have no interval.".to_owned());
     }
     if evaluation.cells.iter().any(|cell| cell.watch.is_some()) {

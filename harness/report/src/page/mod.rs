@@ -14,6 +14,7 @@ pub(crate) mod method;
 mod operations;
 mod operator_bugs;
 mod reproduce;
+mod rounds;
 mod search;
 mod servers;
 mod step_results;
@@ -27,12 +28,14 @@ use kab_evidence::record::{CellRecord, Verdict};
 use kab_verdict::tone::Tone;
 use kab_verdict::{CellMeasurements, Evaluation, RunOutcome};
 
+pub(crate) use claims::main_measurement;
 pub use claims::{Card, Detail, Grid, GridRow, Outcome};
 pub use conditions::Program;
 pub use consistency::{Example, HistorySection};
 pub use events::EventRow;
 pub use load::LoadSection;
 pub use operator_bugs::OperatorBugs;
+pub use rounds::RoundsSection;
 pub use search::SearchSection;
 pub use servers::ServerSection;
 pub use systems::SystemsSection;
@@ -65,6 +68,8 @@ pub struct Page {
     /// What limits the verdict. Each output shows these directly below it.
     pub reservations: Vec<Prose>,
     pub picture: Option<Picture>,
+    /// Only a repeated run has it.
+    pub rounds: Option<RoundsSection>,
     /// The severity of the scenario's risk.
     pub severity: Option<&'static str>,
     /// How you see that risk coming. Only built-in scenarios have it.
@@ -179,6 +184,10 @@ impl Page {
             finding.iter_mut().for_each(Finding::omit_system);
         }
         let known_cases = evaluation.risk.iter().flat_map(|risk| &risk.evidence);
+        let reservations = match evaluation.rounds.is_empty() {
+            true => outcome::reservations(evaluation).collect(),
+            false => rounds::reservations(evaluation),
+        };
         Self {
             scenario: record.scenario.name.clone(),
             question: record.scenario.question.clone(),
@@ -186,10 +195,11 @@ impl Page {
             reservations: reproduce::changes(record)
                 .into_iter()
                 .chain(caveats::uncounted_rejections(evaluation))
-                .chain(outcome::reservations(evaluation))
+                .chain(reservations)
                 .map(|text| prose(&text))
                 .collect(),
             picture: Picture::of(evaluation),
+            rounds: RoundsSection::of(evaluation),
             severity: evaluation
                 .risk
                 .as_ref()
@@ -199,7 +209,11 @@ impl Page {
             needs: Vec::new(),
             backends: None,
             finding,
-            certainty: evaluation.risk.as_ref().map(caveats::certainty).unwrap_or_default(),
+            certainty: evaluation
+                .risk
+                .as_ref()
+                .map(|risk| caveats::certainty(risk, record))
+                .unwrap_or_default(),
             bias_warnings: caveats::durability_warnings(record)
                 .into_iter()
                 .chain(caveats::saturation_warning(record).map(str::to_owned))
@@ -277,12 +291,16 @@ impl Page {
         }
     }
 
-    /// The curves of a threshold search and the timelines of violations, with their file names.
+    /// The curves of a threshold search, the chart of the rounds and the timelines of violations, with their file names.
     pub(crate) fn leading_figures(&self) -> impl Iterator<Item = (String, &Figure)> {
         let curves = self.curves.iter().filter(|_| self.thresholds.is_some()).zip(1..);
         let curves = curves.map(|((figure, _), n)| (format!("curve-{n}.svg"), figure));
         let examples = self.histories.iter().flat_map(|history| &history.examples).zip(1..);
-        curves.chain(examples.map(|(example, n)| (format!("violation-{n}.svg"), &example.timeline)))
+        let rounds = self.rounds.iter().flat_map(|rounds| &rounds.chart);
+        let rounds = rounds.map(|chart| (rounds::FILE.to_owned(), chart));
+        curves
+            .chain(rounds)
+            .chain(examples.map(|(example, n)| (format!("violation-{n}.svg"), &example.timeline)))
     }
 
     /// Summarizes the control checks: `All 3 control checks passed`.
@@ -302,14 +320,15 @@ fn answer(evaluation: &Evaluation, claims: &[Card]) -> (Prose, Tone) {
         return (prose(&format!("Objective: {}", limit.objective)), Tone::Neutral);
     }
     let record = &evaluation.record;
-    let cells = record.cells.iter().flat_map(|cell| &cell.validity.invalid_because);
-    let why = record.validity.invalid_because.iter().chain(cells).next();
-    let why = why.map(|why| format!(" {why}")).unwrap_or_default();
+    let why = outcome::why_no_verdict(record).map(|why| format!(" {why}")).unwrap_or_default();
     let with =
         |tone: Tone| claims.iter().filter(|card| card.outcomes[0].status.tone == tone).count();
     let undecided = record.verdicts.iter().filter(|v| v.verdict == Verdict::Inconclusive).count();
     let (text, tone) = match (with(Tone::Bad), with(Tone::Good), claims.len()) {
         _ if record.verdicts.is_empty() => (format!("No claim was evaluated.{why}"), Tone::Neutral),
+        _ if undecided == record.verdicts.len() && !record.rounds.is_empty() => {
+            ("No claim was decided in all rounds.".to_owned(), Tone::Neutral)
+        }
         _ if undecided == record.verdicts.len() => {
             (format!("No verdict was reached.{why}"), Tone::Neutral)
         }

@@ -22,9 +22,6 @@ const SAME_TEST: [&str; 9] = [
     "matrix.kubernetes",
 ];
 
-/// The fields at the head of a report.
-const TEXTS: [&str; 3] = ["question", ".statement", ".otherwise"];
-
 /// Step verbs that can run on any existing cluster.
 const PORTABLE_VERBS: [StepVerb; 8] = [
     StepVerb::Seed,
@@ -42,7 +39,10 @@ pub(super) fn command(record: &RunRecord) -> String {
     let scenario = &record.scenario;
     let is_built_in = kab_scenario::catalogue::is_built_in(&scenario.name);
     let what = if is_built_in { &scenario.name } else { "scenario.yaml" };
-    let mut command = format!("kab run {} --seed {}", shell_quote(what), scenario.seed);
+    let mut command = format!("kab run {} --seed {}", shell_quote(what), first_seed(record));
+    if !record.rounds.is_empty() {
+        command.push_str(&format!(" --repeat {}", record.rounds.len()));
+    }
     if scenario.set.iter().any(|set| is_from_operator(set)) {
         let operator = scenario.set.iter().find_map(|set| set.strip_prefix("operator="));
         let operator: serde_json::Value =
@@ -54,6 +54,16 @@ pub(super) fn command(record: &RunRecord) -> String {
         command.push_str(&format!(" --set {}", shell_quote(set)));
     }
     command
+}
+
+/// The record of a repeated run has the seed of one round, and each round adds 1.
+fn first_seed(record: &RunRecord) -> u64 {
+    match record.round {
+        Some(round) if !record.rounds.is_empty() => {
+            record.scenario.seed.wrapping_sub(u64::from(round.number)).wrapping_add(1)
+        }
+        _ => record.scenario.seed,
+    }
 }
 
 /// Returns the arguments of `--set`, from the command line or from a suite.
@@ -70,16 +80,7 @@ pub(super) fn changes(record: &RunRecord) -> Option<String> {
             .then(|| format!("`{}`", if is_short { set.as_str() } else { path }))
     });
     let changes = Vec::from_iter(changes).join(", ");
-    let mut paths = settings(record).filter_map(|set| set.split('=').next());
-    let sets_text = paths.any(|path| TEXTS.iter().any(|text| path.ends_with(text)));
-    (!changes.is_empty()).then(|| match sets_text {
-        true => format!(
-            "Changed with `--set`: {changes}. The other texts describe the unchanged scenario."
-        ),
-        false => {
-            format!("Changed with `--set`: {changes}. The texts describe the unchanged scenario.")
-        }
-    })
+    (!changes.is_empty()).then(|| format!("This run replaced defaults with `--set`: {changes}. If a text names another value, that is the default."))
 }
 
 /// `--operator` sets two fields, with all manifests.
@@ -108,9 +109,13 @@ pub(super) fn input(record: &RunRecord) -> Vec<(String, String)> {
     let scenario = &record.scenario;
     let set: Vec<_> = scenario.set.iter().map(|set| truncate(set)).collect();
     let set = if set.is_empty() { "none".to_owned() } else { set.join(", ") };
+    let kab = match &record.kab_commit {
+        Some(commit) => format!("{}, commit {commit}", record.kab_version),
+        None => record.kab_version.clone(),
+    };
     [
         ("run", record.run.clone()),
-        ("kab", record.kab_version.clone()),
+        ("kab", kab),
         ("scenario", scenario.name.clone()),
         ("SHA-256 of the scenario", scenario.sha256.clone()),
         ("seed", scenario.seed.to_string()),

@@ -17,6 +17,7 @@ use kab_verdict::tone::Tone;
 use kab_verdict::{CellMeasurements, Evaluation};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use steps::row_value;
 pub use steps::{StepCell, StepRow, StepTable};
 
 use crate::display::numbers::rough;
@@ -49,18 +50,25 @@ struct Shown<'a> {
     measured: &'a CellMeasurements,
 }
 
+/// Returns the verdict and the headline number of `cell`.
+pub(crate) fn finding_in<'e>(
+    evaluation: &'e Evaluation,
+    cell: &CellRecord,
+) -> Option<(Tone, Option<&'e Number>)> {
+    let risk = evaluation.risk.as_ref()?;
+    let CellRecord { system, axes, .. } = cell;
+    let Some(name) = remedy_of(axes) else {
+        let cell = risk.systems.get(system)?.cells.iter().find(|cell| cell.axes == *axes)?;
+        return Some((cell.tone, cell.number.as_ref()));
+    };
+    let remedy = risk.experiment.as_ref()?.remedies.iter().find(|remedy| remedy.name == name)?;
+    let is_it = |arm: &&Arm| arm.axes.iter().all(|(axis, value)| axes.get(axis) == Some(value));
+    remedy.result.as_ref().filter(is_it).map(|arm| (arm.tone, arm.number.as_ref()))
+}
+
 impl Shown<'_> {
-    /// Returns its verdict and its headline number.
     fn finding<'e>(&self, evaluation: &'e Evaluation) -> Option<(Tone, Option<&'e Number>)> {
-        let (risk, CellRecord { system, axes, .. }) = (evaluation.risk.as_ref()?, self.record);
-        let Some(name) = remedy_of(axes) else {
-            let cell = risk.systems.get(system)?.cells.iter().find(|cell| cell.axes == *axes)?;
-            return Some((cell.tone, cell.number.as_ref()));
-        };
-        let remedy =
-            risk.experiment.as_ref()?.remedies.iter().find(|remedy| remedy.name == name)?;
-        let is_it = |arm: &&Arm| arm.axes.iter().all(|(axis, value)| axes.get(axis) == Some(value));
-        remedy.result.as_ref().filter(is_it).map(|arm| (arm.tone, arm.number.as_ref()))
+        finding_in(evaluation, self.record)
     }
 
     /// Returns the `says` of its setup with the numbers, or nothing if one is missing.
@@ -77,8 +85,19 @@ impl Shown<'_> {
 
 impl Picture {
     /// Returns the picture of the scenario. Without one, a headline over an axis gets a curve, and a run with faults a
-    /// timeline.
+    /// timeline. A repeated run draws its typical round, because only a table can show medians.
     pub fn of(evaluation: &Evaluation) -> Option<Self> {
+        let is_table = evaluation.picture.as_ref().is_some_and(|choice| !choice.steps.is_empty());
+        let mut rounds = evaluation.rounds.iter().flatten();
+        if !is_table
+            && let Some(typical) =
+                rounds.find(|round| round.record.round == evaluation.record.round)
+        {
+            let picture = Self::of(typical)?;
+            let round = typical.record.round?;
+            let note = format!("This is round {} of {}. {}", round.number, round.of, picture.note);
+            return Some(Self { note: note.trim_end().to_owned(), ..picture });
+        }
         let Some(choice) = &evaluation.picture else {
             return curve::automatic(evaluation).or_else(|| timeline::automatic(evaluation));
         };

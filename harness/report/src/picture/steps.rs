@@ -2,6 +2,7 @@
 
 use kab_evidence::attempt::Class;
 use kab_evidence::credentials::{FINGERPRINT, is_fingerprint};
+use kab_evidence::record::{CellRecord, Tally};
 use kab_scenario::model::picture::TableRow;
 use kab_scenario::model::remedy_of;
 use kab_verdict::CellMeasurements;
@@ -11,7 +12,7 @@ use kab_verdict::value::grouped;
 use serde::{Deserialize, Serialize};
 
 use super::Shown;
-use crate::display::numbers::{nonzero_counts, rough};
+use crate::display::numbers::{extremes, nonzero_counts, rough};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepTable {
@@ -29,7 +30,7 @@ pub struct StepRow {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepCell {
     pub text: String,
-    /// The HTTP status or the SQLSTATE, if there is one.
+    /// The HTTP status or the SQLSTATE, if there is one, or how the rounds of a repeated run differ.
     pub detail: String,
     pub tone: Tone,
 }
@@ -66,14 +67,36 @@ pub(super) fn of(rows: &[TableRow], shown: &[Shown<'_>]) -> Option<StepTable> {
     })
 }
 
+/// Returns the step or the measurement that `row` shows for `cell`.
+pub(crate) fn row_value<'a>(row: &'a TableRow, cell: &CellRecord) -> Option<&'a String> {
+    let mut arms = remedy_of(&cell.axes).into_iter().chain([cell.system.as_str()]);
+    arms.find_map(|arm| row.overrides.get(arm)).or(row.value.as_ref())
+}
+
+/// In a repeated run, a number is the median. If the rounds disagree on the harm, the cell shows the worst of them.
 fn cell(row: &TableRow, shown: &Shown<'_>) -> Option<StepCell> {
-    let mut arms = remedy_of(&shown.record.axes).into_iter().chain([shown.record.system.as_str()]);
-    let value = arms.find_map(|arm| row.overrides.get(arm)).or(row.value.as_ref())?;
-    let found =
-        outcome(value, shown.measured, row.harm.as_deref() == Some("works")).or_else(|| {
-            let number = Number::at(value, shown.measured)?;
-            Some(Found { text: rough(&number), number: number.value, ..Found::default() })
-        })?;
+    let value = row_value(row, shown.record)?;
+    let rounds = &shown.measured.rounds;
+    let of_rounds: Vec<_> =
+        rounds.iter().flatten().filter_map(|round| read(row, value, round)).collect();
+    if let Some(worst) = of_rounds.iter().min_by_key(|cell| cell.tone) {
+        let count = of_rounds.iter().filter(|cell| cell.tone == worst.tone).count();
+        if count < of_rounds.len() {
+            return Some(StepCell {
+                detail: Tally { count, of: rounds.len() }.to_string(),
+                ..worst.clone()
+            });
+        }
+    }
+    read(row, value, shown.measured)
+}
+
+fn read(row: &TableRow, value: &str, measured: &CellMeasurements) -> Option<StepCell> {
+    let found = outcome(value, measured, row.harm.as_deref() == Some("works")).or_else(|| {
+        let number = Number::at(value, measured)?;
+        let detail = extremes(&number).unwrap_or_default();
+        Some(Found { text: rough(&number), detail, number: number.value, ..Found::default() })
+    })?;
     let tone = match row.harm.as_deref().and_then(|harm| found.is(harm)) {
         Some(true) => Tone::Bad,
         Some(false) => Tone::Good,

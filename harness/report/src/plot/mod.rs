@@ -19,6 +19,7 @@ mod percentiles;
 mod scale;
 mod segments;
 mod sheet;
+mod strips;
 mod svg;
 pub mod timeline;
 
@@ -34,6 +35,7 @@ pub use operations::{Period, operations};
 pub use overtime::{latency, outcomes};
 pub use percentiles::{Whisker, percentiles};
 pub use segments::{chain, swatch};
+pub use strips::{Strip, StripGroup, strips};
 
 use kab_verdict::Nanos;
 use plotters::style::RGBAColor as Paint;

@@ -10,6 +10,7 @@ use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use kab_evidence::credentials::Credentials;
+use kab_evidence::rounds::RoundsFolder;
 use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES};
 use kab_scenario::load::sha256;
 use kab_scenario::model::Claim;
@@ -29,6 +30,10 @@ pub(super) const FILE: &str = "data.json.gz";
 /// Marks the data of a revised run. Pages show [`revision_note`] instead.
 const REVISION_NOTE: &str = "Texts or claims of the scenario were revised after this run. Its steps and measurements are unchanged.";
 
+const OUTDATED_NOTE: &str = "The steps or settings of this scenario have changed since this run. The page shows the scenario as it ran.";
+
+const NOT_COMBINED: &str = "This is only one round of a repeated run. kab cannot combine them, because it cannot read their scenario.";
+
 /// A run without its evidence.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct RunData {
@@ -36,6 +41,9 @@ pub struct RunData {
     pub scenario: String,
     /// `report.json`, with the verdicts at the time of the run.
     pub report: Document<'static>,
+    /// Set for a repeated run. `report` is then its first round with a report, and these are the others.
+    #[serde(default, rename = "laterRounds", skip_serializing_if = "Option::is_none")]
+    later_rounds: Option<Vec<Self>>,
     /// Loading a scenario is slow, so it is done once at most.
     #[serde(skip)]
     plan: OnceLock<Option<Plan>>,
@@ -56,6 +64,16 @@ impl RunData {
         if let Some(published) = Self::read_published(folder)? {
             return Ok(Some(published));
         }
+        if RoundsFolder::exists(folder) {
+            let mut rounds = Vec::new();
+            for (_, path) in RoundsFolder::open(folder)?.rounds() {
+                rounds.extend(Self::read(&path)?);
+            }
+            let mut rounds = rounds.into_iter();
+            return Ok(rounds
+                .next()
+                .map(|first| Self { later_rounds: Some(rounds.collect()), ..first }));
+        }
         let Some(report) = past::report(folder)? else { return Ok(None) };
         let parent = folder.join("..").canonicalize().map_err(io_error("reading", folder))?;
         let report = serde_json::to_string(&report)
@@ -65,7 +83,8 @@ impl RunData {
             .map_err(crate::ReportError::from)?;
         // Without its scenario, a run keeps the verdicts of its report.
         let scenario = fs::read_to_string(folder.join("scenario.yaml")).unwrap_or_default();
-        let mut data = Self { scenario, report, plan: OnceLock::new(), file: None };
+        let mut data =
+            Self { scenario, report, later_rounds: None, plan: OnceLock::new(), file: None };
         data.remove_credentials().map_err(crate::ReportError::from)?;
         Ok(Some(data))
     }
@@ -113,6 +132,7 @@ impl RunData {
     pub(super) fn round_charts(&mut self) {
         self.report.picture = None;
         self.report.measurements.to_mut().iter_mut().for_each(round_charts);
+        self.later_rounds.iter_mut().flatten().for_each(Self::round_charts);
     }
 
     /// Returns the content of `data.json.gz`.
@@ -135,9 +155,24 @@ impl RunData {
         self.plan.get_or_init(|| plan(self.load(), self.report.record.scenario.seed)).as_ref()
     }
 
-    /// Adopts the texts and claims of `current`. Returns false, and changes nothing, if its steps or settings differ
+    pub(super) const fn is_published(&self) -> bool {
+        self.file.is_some()
+    }
+
+    /// Adopts the texts and claims of `current`. Returns false, and only notes that, if its steps or settings differ
     /// from those of the run.
     pub(super) fn revise(&mut self, current: &Loaded) -> bool {
+        let mut is_current = self.revise_round(current);
+        let notes = self.report.notes.to_mut();
+        notes.retain(|note| note != OUTDATED_NOTE);
+        notes.extend((!is_current).then(|| OUTDATED_NOTE.to_owned()));
+        for round in self.later_rounds.iter_mut().flatten() {
+            is_current &= round.revise(current);
+        }
+        is_current
+    }
+
+    fn revise_round(&mut self, current: &Loaded) -> bool {
         let stored;
         let current = if current.credentials.is_empty() {
             current
@@ -183,8 +218,27 @@ impl RunData {
         }
     }
 
-    /// Passes the stored run to `evaluate`, and notes in the result which claims were revised after the run.
+    /// Passes the stored run, or each of its rounds, to `evaluate`, and notes in the result which claims were revised after the run.
     pub fn evaluated_by(&self, evaluate: impl Fn(StoredRun) -> Evaluation) -> Evaluation {
+        let mut first = self.evaluate_round(&evaluate);
+        let Some(later) = &self.later_rounds else { return first };
+        let mut reported = vec![first.clone()];
+        reported.extend(later.iter().map(|round| round.evaluate_round(&evaluate)));
+        let planned = (1..=first.record.round.map_or(0, |round| round.of)).map(|number| {
+            let is_it =
+                |run: &Evaluation| run.record.round.is_some_and(|round| round.number == number);
+            reported.iter().position(is_it).map(|index| reported.remove(index))
+        });
+        let rounds = planned.collect();
+        let combined =
+            self.plan().and_then(|plan| kab_verdict::rounds::combine(rounds, &plan.scenario));
+        combined.unwrap_or_else(|| {
+            first.record.validity.invalidate(NOT_COMBINED);
+            first
+        })
+    }
+
+    fn evaluate_round(&self, evaluate: impl Fn(StoredRun) -> Evaluation) -> Evaluation {
         let report = self.report.clone();
         let evaluation = Evaluation {
             record: report.record.into_owned(),
@@ -198,6 +252,7 @@ impl RunData {
             tests_operator: false,
             side_by_side: report.side_by_side.into_owned(),
             thresholds: report.thresholds.into_owned(),
+            rounds: Vec::new(),
         };
         let mut evaluation = evaluate(StoredRun { evaluation, plan: self.plan().cloned() });
         if let Some(note) = evaluation.notes.iter_mut().find(|note| *note == REVISION_NOTE) {

@@ -133,13 +133,17 @@ impl Publication {
         Ok(())
     }
 
-    /// Updates the texts and claims of each run from `suite`. Fails if a scenario's steps or settings have changed.
-    pub fn revise(&mut self, suite: &LoadedSuite) -> Result<(), PublishError> {
+    /// Updates the texts and claims of each run from `suite`. Returns the runs whose steps or settings have changed since:
+    /// their pages show the scenario as it ran, and say so. Fails if one of them is about to be published for the first time.
+    pub fn revise(&mut self, suite: &LoadedSuite) -> Result<Vec<String>, PublishError> {
         let outdated = suite.runs.iter().filter(|run| {
             self.runs.get_mut(&run.name).is_some_and(|data| !data.revise(&run.loaded))
         });
         let outdated: Vec<_> = outdated.map(|run| run.name.clone()).collect();
-        if outdated.is_empty() { Ok(()) } else { Err(PublishError::Outdated(outdated)) }
+        let (published, new): (Vec<_>, Vec<_>) = outdated
+            .into_iter()
+            .partition(|name| self.runs[name].is_published() && !self.replacements.contains(name));
+        if new.is_empty() { Ok(published) } else { Err(PublishError::Outdated(new)) }
     }
 
     /// Returns the results of the runs, in the order of the suite, as [`Self::write`] would show them.

@@ -236,7 +236,11 @@ fn published_pages_are_drawn_again_replaced_and_revised_without_evidence() {
             .write(&pages, kab_verdict::reevaluate)
             .map(|_| read(&at("pages/lost/report.md")))
     };
-    assert!(matches!(revise("40/s", "50/s"), Err(PublishError::Outdated(_))));
+    assert!(revise("40/s", "50/s").unwrap().contains("have changed since this run"));
+    let mut publication = published();
+    publication.replace(&at("again")).unwrap();
+    let changed = kab_scenario::load_suite(at("test.yaml").to_str().unwrap(), &[], &[]).unwrap();
+    assert!(matches!(publication.revise(&changed), Err(PublishError::Outdated(_))));
     let page = revise("< 50", "< 5").unwrap();
     assert!(page.contains("Not decided") && page.contains("revised after this run"), "{page}");
     assert!(page.contains("added, changed or removed: lost."), "{page}");

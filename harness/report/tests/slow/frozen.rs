@@ -65,6 +65,16 @@ fn a_title_has_its_ratio_only_if_both_systems_ran() {
         risk.systems.get_mut(system).unwrap().cells[0].number.as_mut().unwrap().value = Some(rate);
     }
     assert_eq!(Page::of(&evaluation).title(), "PostgreSQL is 8 times as fast");
+    for (system, title) in
+        [("conventional", "PostgreSQL is at least 8 times"), ("hardened", "For 6 s, the backend")]
+    {
+        let mut ended = evaluation.clone();
+        for system in ["conventional", system] {
+            let finding = ended.risk.as_mut().unwrap().systems.get_mut(system).unwrap();
+            finding.cells[0].number.as_mut().unwrap().is_end_of_search = true;
+        }
+        assert!(Page::of(&ended).title().starts_with(title), "{system}");
+    }
     evaluation.risk.as_mut().unwrap().systems.remove("conventional");
     assert!(Page::of(&evaluation).title().starts_with("For 6 s, the backend handles"));
 }

@@ -105,6 +105,7 @@ pub(crate) fn late(dir: &Path) {
 /// The record of a suite of these `runs`.
 pub(crate) fn record(runs: &[&str]) -> SuiteRecord {
     let entry = |name: &str| SuiteEntry {
+        repeat: None,
         part: if name == "late" { "Speed" } else { "Safety" }.into(),
         name: name.into(),
         question: format!("What about {name}?"),

@@ -59,7 +59,7 @@ impl SharedCluster {
     }
 
     /// Deletes the cluster. Returns false if there was none.
-    pub(crate) fn release(&self) -> bool {
+    pub fn release(&self) -> bool {
         locked(&self.0).take().is_some()
     }
 }

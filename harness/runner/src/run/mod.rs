@@ -144,6 +144,9 @@ pub fn new_record(request: &Request, nonce: u64, text: &str, set: Vec<String>) -
     RunRecord {
         schema_version: SCHEMA_VERSION,
         kab_version: env!("CARGO_PKG_VERSION").to_owned(),
+        kab_commit: Some(request.commit.clone()),
+        round: request.round,
+        rounds: Vec::new(),
         run: format!(
             "{}-{}-{nonce:016x}",
             scenario.metadata.name,

@@ -5,7 +5,6 @@
 use std::path::Path;
 
 use async_recursion::async_recursion as boxed;
-use kab_evidence::clock::ClockAnchor;
 use kab_evidence::folder::{FolderError, RunFolder};
 use kab_evidence::lock::RunLock;
 use kab_evidence::record::{CellRecord, Resumption, RunRecord, RunState, SetAside};
@@ -88,7 +87,8 @@ impl Reopened {
         }
         let loaded =
             with_credentials(&folder, &loaded, &original_sets(&loaded.sets)).unwrap_or(loaded);
-        let plan = Plan::new(&loaded, record.scenario.seed)?;
+        let mut plan = Plan::new(&loaded, record.scenario.seed)?;
+        plan.rotate_for_round(record.round.map_or(1, |round| round.number));
         Ok(Self { folder, record, loaded, plan, _lock: lock })
     }
 }
@@ -124,13 +124,13 @@ pub async fn resume(
                 .status(&format!("{} is not complete; its old files are in {place}", left.cell.id));
         }
     }
-    begin_part(&mut record, &request.asked, nonce, set_aside);
+    begin_part(&mut record, request, nonce, set_aside);
     let part = Part { number: record.last_part(), nonce, done };
     let recorder = Recorder::resume(folder, record)?;
     run_part(request, &part, &recorder, stop, progress).await
 }
 
-fn begin_part(record: &mut RunRecord, clock: &ClockAnchor, nonce: u64, set_aside: Vec<SetAside>) {
+fn begin_part(record: &mut RunRecord, request: &Request, nonce: u64, set_aside: Vec<SetAside>) {
     let found = std::mem::replace(&mut record.state, RunState::Running);
     record.schema_version = kab_evidence::record::SCHEMA_VERSION;
     record.ended = None;
@@ -139,7 +139,8 @@ fn begin_part(record: &mut RunRecord, clock: &ClockAnchor, nonce: u64, set_aside
     record.verdicts.clear();
     record.resumed.push(Resumption {
         kab_version: env!("CARGO_PKG_VERSION").to_owned(),
-        clock: *clock,
+        kab_commit: Some(request.commit.clone()),
+        clock: request.asked,
         nonce: format!("{nonce:016x}"),
         found,
         conditions: None,

@@ -5,6 +5,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{ApiVersion, System};
 
+/// The report of a repeated run keeps the measurements of all rounds in memory.
+pub const MAX_ROUNDS: u32 = 100;
+
 /// Several scenarios with one common report.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -92,4 +95,8 @@ pub struct Item {
     /// Systems under test [default: from the scenario].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub systems: Vec<System>,
+    /// Number of rounds, as with `--repeat` [default: 1].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u32", range(min = 1, max = MAX_ROUNDS))]
+    pub repeat: Option<u32>,
 }

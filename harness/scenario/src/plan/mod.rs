@@ -148,6 +148,15 @@ impl Plan {
         Ok(plan)
     }
 
+    /// Lets each round, counted from 1, start with the next system, so that none always meets the machine in the same state.
+    pub fn rotate_for_round(&mut self, round: u32) {
+        for _ in 1..round {
+            let first = self.cells.first().map(|cell| cell.system);
+            let count = self.cells.iter().take_while(|cell| Some(cell.system) == first).count();
+            self.cells.rotate_left(count);
+        }
+    }
+
     /// Returns true if `other` does the same to the same systems. Its texts and claims may differ.
     pub fn runs_like(&self, other: &Self) -> bool {
         let actions = |cell: &Cell| {

@@ -125,6 +125,7 @@ pub(crate) fn evaluate_at(
         expected: expected(claim, &cell.system),
         on_saturated_machine: None,
         before_controls: None,
+        rounds: Vec::new(),
         shows_loss: measurements.keys().any(is_loss),
         measurements,
     }

@@ -106,6 +106,7 @@ mod tests {
             expected: None,
             on_saturated_machine: None,
             before_controls: None,
+            rounds: Vec::new(),
             shows_loss: false,
             measurements: BTreeMap::new(),
         }

@@ -38,6 +38,13 @@ pub(crate) fn notes(record: &RunRecord) -> Vec<String> {
                 record.kab_version, resumption.kab_version
             ));
         }
+        if let Some((first, later)) = record.kab_commit.as_ref().zip(resumption.kab_commit.as_ref())
+            && first != later
+        {
+            notes.push(format!(
+                "Commit {first} of kab started the run, and commit {later} resumed it."
+            ));
+        }
         let now = resumption.conditions.as_ref();
         for what in now.map(|now| differences(&record.conditions, now)).unwrap_or_default() {
             notes.push(format!("The cells that ran then had other conditions: {what}."));

@@ -24,7 +24,9 @@ pub struct Rules {
     pub max_quota: f64,
     /// The CPU cores of the machine on which the limits were tested.
     pub machine_cores: f64,
-    /// The predicted CPU cores of the highest load that passed there.
+    /// The predicted CPU cores of the largest published load of the recommended design. The calculator says "Yes" up to it.
+    pub published_cores: f64,
+    /// The predicted CPU cores of the highest load beside which a recovery was tested there.
     pub tested_cores: f64,
     /// Nothing carries a load that needs more cores.
     pub max_cores: f64,
@@ -57,6 +59,7 @@ pub const RULES: Rules = Rules {
     tested_etcd: 0.5e9,
     max_quota: 8_589_934_592.0,
     machine_cores: 2.0,
+    published_cores: 0.52,
     tested_cores: 1.14,
     max_cores: 32.0,
     recovery_seconds: 100.0,

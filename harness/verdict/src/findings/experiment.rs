@@ -4,7 +4,7 @@
 //! Arms are compared only at equal values of the matrix, and only where the problem occurred: a remedy
 //! that ran where there was no problem has shown nothing.
 
-use kab_evidence::record::Verdict;
+use kab_evidence::record::{Tally, Verdict};
 use kab_scenario::axis::REMEDY;
 use kab_scenario::model::{Claim, Headline, Managed, Remedy, Source, Spec, System, remedy_of};
 use schemars::JsonSchema;
@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::findings::tone::Tone;
 use crate::measure::measurements::CellMeasurements;
 use crate::measure::query::number::Number;
+use crate::measure::query::ratio::Ratio;
 use crate::values::axes::Axes;
 
 /// The systems that run on Kubernetes, the most realistic first.
@@ -96,6 +97,9 @@ pub struct Arm {
     pub axes: Axes,
     /// The verdict on the finding's claim.
     pub verdict: Verdict,
+    /// Set if other rounds of a repeated run gave another verdict.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub varies: Option<Tally>,
     /// Whether that is good or bad news.
     pub tone: Tone,
     /// The headline number.
@@ -185,6 +189,7 @@ pub(crate) struct Observation<'a> {
     pub axes: &'a Axes,
     pub measured: &'a CellMeasurements,
     pub verdict: Verdict,
+    pub varies: Option<Tally>,
     /// Whether the verdict is good or bad news.
     pub tone: Tone,
 }
@@ -209,6 +214,7 @@ impl Observation<'_> {
             system: self.measured.system.clone(),
             axes: self.matrix_values(),
             verdict: self.verdict,
+            varies: self.varies,
             tone: self.tone,
             number: self.number(headline),
         }
@@ -363,7 +369,7 @@ impl<'a> Arms<'a> {
     }
 
     fn reduction(&self, without: &Observation<'_>, with: &Observation<'_>) -> Option<f64> {
-        let before = without.number(self.headline)?.value.filter(|value| *value > 0.0)?;
-        Some(1.0 - with.number(self.headline)?.value? / before)
+        let ratio = Ratio::of(&with.number(self.headline)?, &without.number(self.headline)?)?;
+        Some(1.0 - ratio.median)
     }
 }

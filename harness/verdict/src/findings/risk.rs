@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use cel::Program;
-use kab_evidence::record::{CellRecord, RunRecord, Verdict, VerdictRecord};
+use kab_evidence::record::{CellRecord, RunRecord, Tally, Verdict, VerdictRecord};
 use kab_scenario::measure;
 use kab_scenario::model::{Affects, Claim, Headline, Impact, Severity, Source, Spec, remedy_of};
 use schemars::JsonSchema;
@@ -53,6 +53,9 @@ pub struct Risk {
     /// Whether the first claim was confirmed in one cell and refuted in another.
     #[serde(default)]
     pub both_outcomes: bool,
+    /// Whether any verdict differs between the rounds of a repeated run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub rounds_disagree: bool,
     /// The scenario's explanation of why only one outcome is possible.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub one_outcome: Option<String>,
@@ -117,6 +120,9 @@ impl Risk {
 pub struct SystemFinding {
     /// The verdict of the worst cell: one with a problem, or else an inconclusive one.
     pub verdict: Verdict,
+    /// Set if other rounds of a repeated run gave another verdict.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub varies: Option<Tally>,
     /// Whether that is good or bad news.
     #[serde(default)]
     pub tone: Tone,
@@ -216,6 +222,7 @@ pub(crate) fn risk(spec: &Spec, record: &RunRecord, measured: &[CellMeasurements
             None => experiment(spec, run.headline, &run.observations(None), &variants),
         },
         both_outcomes: has_verdict(Verdict::Confirmed) && has_verdict(Verdict::Refuted),
+        rounds_disagree: record.verdicts.iter().any(|verdict| verdict.varies().is_some()),
         one_outcome: first.and_then(|claim| claim.one_outcome.clone()),
         affects: spec.affects.clone(),
         systems,
@@ -280,12 +287,13 @@ impl<'a> EvaluatedRun<'a> {
                 None => self.claim_about(&cell.system),
             })?;
             let mut verdicts = self.record.verdicts.iter();
-            let verdict = verdicts.find(|of| of.claim == claim.id && of.cell == cell.id)?.verdict;
+            let found = verdicts.find(|of| of.claim == claim.id && of.cell == cell.id)?;
             Some(Observation {
                 axes: &cell.axes,
                 measured,
-                verdict,
-                tone: Tone::of(claim, verdict),
+                verdict: found.verdict,
+                varies: found.varies(),
+                tone: Tone::of(claim, found.verdict),
             })
         };
         self.record.cells.iter().zip(self.measured).filter_map(observe).collect()
@@ -322,6 +330,7 @@ impl<'a> EvaluatedRun<'a> {
         let has_own_claim = first != Some(claim);
         let mut of = SystemFinding {
             verdict: decisive.verdict,
+            varies: decisive.varies(),
             tone: Tone::of(claim, decisive.verdict),
             statement: has_own_claim.then(|| claim.statement.clone()),
             otherwise: claim.otherwise.clone().filter(|_| has_own_claim),

@@ -89,6 +89,9 @@ pub struct CellMeasurements {
     /// Events of the watch streams; none if they were not recorded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub watch: Option<Watch>,
+    /// In a repeated run, this cell in each planned round; none where it is missing or not valid.
+    #[serde(skip)]
+    pub rounds: Vec<Option<Self>>,
 }
 
 /// Server metrics and resource use of a step without an operation log.

@@ -16,9 +16,10 @@ pub const METHOD: &str = "Intervals are at the 95 % level. They come from a bloc
                           blocks, 2,000 draws; block length from batch means). Order statistics \
                           convert the result to times. Operations that one stall delays together \
                           count as one. The intervals describe this run only; to see how much runs \
-                          differ, compare several (`kab compare`). Claims use one-sided bounds, \
-                          also at the 95 % level, from a binomial test of how many operations were \
-                          slower.";
+                          differ, repeat the run (`--repeat`). A claim that reads a `bound` uses \
+                          a one-sided one, also at the 95 % level, from a binomial test of how many \
+                          operations were slower. A claim that reads a plain percentile is about \
+                          its run only.";
 
 /// A 95 % confidence interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -17,6 +17,9 @@ pub fn record(steps: Vec<StepRecord>) -> RunRecord {
     RunRecord {
         schema_version: SCHEMA_VERSION,
         kab_version: "0.1.0".into(),
+        kab_commit: None,
+        round: None,
+        rounds: Vec::new(),
         run: "quickstart-20261122T101500Z-5eed".into(),
         scenario: ScenarioRef {
             name: "quickstart".into(),

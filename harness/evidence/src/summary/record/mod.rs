@@ -4,9 +4,11 @@
 //! The *original application* is crixo/k8s-as-backend, whose known flaws (*defects*) kab can
 //! reproduce. "This kab" is the build of kab that writes the record.
 
+mod commit;
 mod merge;
 mod outcome;
 mod resumption;
+mod round;
 mod worker_pod;
 
 use std::collections::BTreeMap;
@@ -22,8 +24,10 @@ use crate::host::HostRecord;
 use crate::kinds::StepVerb;
 use crate::results::{StepResults, VerbResults};
 
+pub use commit::Commit;
 pub use outcome::StepOutcome;
 pub use resumption::{Resumption, SetAside};
+pub use round::{RoundOutcome, RoundPlace, Tally};
 pub use worker_pod::WorkerPodRecord;
 
 /// The format version that this kab writes. It covers the whole run folder, because evidence lines
@@ -57,8 +61,17 @@ pub struct RunRecord {
     pub schema_version: SchemaVersion,
     /// Version of the kab that ran.
     pub kab_version: String,
+    /// The commit of that kab; earlier versions recorded none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kab_commit: Option<Commit>,
     /// The name of the run: scenario, date, and the nonce of its operation ids.
     pub run: String,
+    /// Set in a round of a repeated run. The report of all rounds names the one whose details it has.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub round: Option<RoundPlace>,
+    /// In the report of a repeated run, how each planned round ended.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rounds: Vec<RoundOutcome>,
     /// The scenario that was run.
     pub scenario: ScenarioRef,
     /// Whether the run completed.
@@ -437,6 +450,10 @@ pub struct VerdictRecord {
     pub cell: String,
     /// The result of the evaluation.
     pub verdict: Verdict,
+    /// In the report of a repeated run, the verdict of each round, or null if the round did not need this claim in
+    /// this cell. `verdict` is then the worst of them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rounds: Vec<Option<Verdict>>,
     /// The reason for the verdict, with the expression and the measured values.
     pub reason: String,
     /// A shorter reason, which starts with the result or its cause; none if `reason` is as short.
@@ -460,6 +477,13 @@ pub struct VerdictRecord {
 }
 
 impl VerdictRecord {
+    /// Returns how many rounds gave this verdict, if others gave another one.
+    pub fn varies(&self) -> Option<Tally> {
+        let verdicts = || self.rounds.iter().flatten();
+        let count = verdicts().filter(|verdict| **verdict == self.verdict).count();
+        (count < verdicts().count()).then_some(Tally { count, of: self.rounds.len() })
+    }
+
     /// Returns the shortest form of the reason.
     pub fn short_reason(&self) -> &str {
         self.summary.as_deref().unwrap_or(&self.reason)

@@ -9,7 +9,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{CellRecord, Conditions, RunState};
+use super::{CellRecord, Commit, Conditions, RunState};
 use crate::clock::ClockAnchor;
 
 /// One resumption of a run.
@@ -18,6 +18,9 @@ use crate::clock::ClockAnchor;
 pub struct Resumption {
     /// Version of the kab that resumed the run.
     pub kab_version: String,
+    /// The commit of that kab; earlier versions recorded none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kab_commit: Option<Commit>,
     /// Maps this part's timestamps to wall-clock time; read at its start.
     pub clock: ClockAnchor,
     /// First half of this part's first operation id, as 16 hexadecimal digits.

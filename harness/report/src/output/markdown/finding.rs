@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use kab_verdict::number::Number;
 use kab_verdict::tone::Tone;
 
-use crate::display::markdown::{escape, escape_prose, one_line};
+use crate::display::markdown::{escape, escape_prose, one_line, table};
 use crate::finding::Finding;
 use crate::page::{Card, Figure, Outcome, PICTURE_FILE, Page};
 use crate::picture::{Picture, StepCell};
@@ -134,7 +134,7 @@ fn advice(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
             let number = row.number.as_ref().map_or_else(|| "–".to_owned(), Number::with_range);
             let (system, status) = (escape(&row.system), row.status);
             let number = column(format!(" {} ", escape(&number)));
-            writeln!(out, "| {system} | {} {} |{number}", status.sign, status.words)?;
+            writeln!(out, "| {system} | {} {} |{number}", status.sign, row.verdict)?;
         }
     }
     for need in &page.needs {
@@ -176,6 +176,17 @@ fn operator_bugs(out: &mut String, page: &Page) -> std::fmt::Result {
     page.operator.writes.iter().try_for_each(|write| writeln!(out, "- {}", escape(write)))
 }
 
+pub(super) fn rounds(out: &mut String, page: &Page) -> std::fmt::Result {
+    let Some(rounds) = &page.rounds else { return Ok(()) };
+    writeln!(out, "\n## Each round")?;
+    rounds.results.iter().try_for_each(|results| table(out, results))?;
+    let Some(chart) = &rounds.chart else { return Ok(()) };
+    image(out, page, chart)?;
+    writeln!(out, "\n<details><summary>The numbers of each round, and their ratios</summary>")?;
+    rounds.values.iter().chain(&rounds.ratios).try_for_each(|numbers| table(out, numbers))?;
+    writeln!(out, "\n</details>")
+}
+
 /// Writes how far to trust the finding, and how to measure it elsewhere.
 pub(super) fn caveats(out: &mut String, page: &Page) -> std::fmt::Result {
     page.bias_warnings.iter().try_for_each(|line| writeln!(out, "\n> {}", escape(line)))?;
@@ -210,7 +221,7 @@ pub(super) fn card<'a>(
             out,
             "- **{} {}**{cells}: {}",
             status.sign,
-            status.words,
+            outcome.verdict,
             escape_prose(&outcome.sentence)
         )?;
         for reason in outcome.reasons.iter().filter(|_| outcome.is_undecided()) {

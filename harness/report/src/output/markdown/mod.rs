@@ -29,6 +29,7 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
         writeln!(out, "\nKnown cases: {}.", known.collect::<Vec<_>>().join("; "))?;
     }
     page.costs.iter().try_for_each(|item| table(out, item))?;
+    finding::rounds(out, page)?;
     writeln!(out, "\n## What was tested\n\n{}\n", escape_prose(&prose(&page.question)))?;
     if page.claims.is_empty() {
         writeln!(out, "No claim was evaluated.")?;

@@ -27,6 +27,7 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
         table(out, numbers)?;
     }
     violations(out, page)?;
+    finding::rounds(out, page)?;
 
     writeln!(out, "\n## What was tested\n\n{}\n", escape_prose(&prose(&page.question)))?;
     if page.claims.is_empty() {

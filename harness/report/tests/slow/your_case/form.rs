@@ -79,21 +79,26 @@ const CASES: &[(&str, &str, &str)] = &[
     // Twice the data of that run.
     ("objects=4000&RECORDS&writes=0&subscribers=50&streamed=on", UNKNOWN, "tick its box"),
     ("objects=4000&RECORDS&writes=0&subscribers=50&streamed=on&queued=on", UNKNOWN, "more memory"),
-    // `design-bad-day` with 100 watchers, which did not always recover, and `design-bad-day-rolling`, which did.
+    // `design-bad-day` with 100 watchers, which did not always recover, and its published load, which did.
     (
         "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=100&subscribers=100&queued=on",
         UNKNOWN,
         "What decides: Recovery after a restart.",
     ),
     (
-        "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=50&subscribers=40&queued=on",
+        "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=50&subscribers=30&queued=on",
         "Yes,",
-        "--set watchers=40",
+        "the recommended design used 1.39",
     ),
-    // `design-bad-day` with its default of 50 watchers.
+    // `design-bad-day` with its default load, which no published run has.
     (
         "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=100&subscribers=50&queued=on",
-        "Yes,",
+        UNKNOWN,
+        "What decides: CPU",
+    ),
+    (
+        "objects=10000&size=0.989&TEXT&writes=120&subscribers=20&queued=on",
+        UNKNOWN,
         "Extrapolated: writes",
     ),
 ];

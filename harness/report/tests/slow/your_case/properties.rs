@@ -191,9 +191,12 @@ fn a_budget_fits_exactly_if_the_rules_find_no_risk() {
             fits(predicted.resident + predicted.restart.lists) && is_quick,
         ];
         let fitting = Vec::from_iter(ranks(&answer)[..3].iter().map(|rank| *rank == 0));
-        assert!(predicted.cores > RULES.tested_cores || answer.text.contains("✓ CPU"), "{input}");
         assert!(
-            predicted.cores <= RULES.tested_cores || !answer.verdict.starts_with("Yes"),
+            predicted.cores > RULES.published_cores || answer.text.contains("✓ CPU"),
+            "{input}"
+        );
+        assert!(
+            predicted.cores <= RULES.published_cores || !answer.verdict.starts_with("Yes"),
             "{input}"
         );
         assert_eq!(fitting, expected, "{input}: {:#?}", answer.budgets);

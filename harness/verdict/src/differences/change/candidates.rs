@@ -14,7 +14,7 @@ use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::measure::query::number::{Number, Unit, search_of, total_paths};
 use crate::measure::query::path::Paths;
 use crate::measure::step_setup::declared;
-use crate::values::value::{Nanos, Value, grouped, significant};
+use crate::values::value::{Nanos, Value, grouped, significant, to_count};
 
 const LATENCIES: [(&str, &str); 2] =
     [("response", "response time"), ("delivery.lag", "delivery latency")];
@@ -255,7 +255,8 @@ impl<'a> Side<'a> {
 
     fn count(&self, path: &str) -> Option<u64> {
         match self.paths.get(path)? {
-            Value::Count(count) => Some(count),
+            Value::Count(count) if self.cell.rounds.is_empty() => Some(count),
+            Value::Count(_) => Number::at(path, self.cell)?.value.map(to_count),
             _ => None,
         }
     }

@@ -3,5 +3,7 @@
 
 pub mod expression;
 pub(crate) mod interval_end;
+mod median;
 pub mod number;
 pub mod path;
+pub mod ratio;

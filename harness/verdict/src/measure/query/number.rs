@@ -42,6 +42,13 @@ pub struct Number {
     /// Whether the client stopped waiting at `value`, so that the true time is longer.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_beyond_deadline: bool,
+    /// Whether a search ended at `value` without a failure, so that the true limit can be higher.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_end_of_search: bool,
+    /// In a repeated run, the number of each round, or null if it has no valid one. This number is then their median,
+    /// `range` names the lowest and the highest, and `ends` encloses all their intervals.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rounds: Vec<Option<Self>>,
 }
 
 impl Number {
@@ -52,6 +59,9 @@ impl Number {
 
     /// The number that `headline` names for the cell with these `axes`.
     pub fn headline(headline: &Headline, axes: &Axes, of: &CellMeasurements) -> Option<Self> {
+        if !of.rounds.is_empty() {
+            return Self::over_rounds(of, |round| Self::headline(headline, axes, round));
+        }
         let path = headline.value_for(&of.system, remedy_of(axes));
         let paths = Paths::named_in(of, &[path, headline.of.as_deref().unwrap_or_default()]);
         let mut number = Self::in_paths(&paths, path, of)?;
@@ -75,6 +85,9 @@ impl Number {
 
     /// Like [`Self::at`], but reuses the cell's `paths`.
     pub(crate) fn in_paths(paths: &Paths, path: &str, of: &CellMeasurements) -> Option<Self> {
+        if !of.rounds.is_empty() {
+            return Self::over_rounds(of, |round| Self::at(path, round));
+        }
         let value = paths.get(path).or_else(|| computed(paths, path))?;
         let group = path.rsplit_once('.');
         let end = |end: &str| {
@@ -112,7 +125,10 @@ impl Number {
                     number.range = Some(format!("{} failed", Value::PerSecond(failed)));
                     number.ends = number.value.map(|passed| (passed, failed));
                 }
-                _ => number.text = format!("at least {}", number.text),
+                _ => {
+                    number.text = format!("at least {}", number.text);
+                    number.is_end_of_search = true;
+                }
             }
         }
         Some(number)
@@ -130,6 +146,11 @@ impl Number {
             _ => return self,
         };
         Self { text, ..self }
+    }
+
+    /// Returns true if one of kab's own limits hides how much higher the true value is.
+    pub const fn is_lower_bound(&self) -> bool {
+        self.is_beyond_deadline || self.is_end_of_search
     }
 
     /// Formats the number with its range: `35.5 s (34.1 s to 36.9 s)`.

@@ -1,0 +1,119 @@
+# The results that hand-written sentences state. If a new publication fails one of these guards, rewrite the sentence.
+
+# For each file: words in it, a folder in reports/, and a claim that must have this verdict in some matrix cell, in all rounds.
+verdicts:
+  harness/report/src/needs/needs.yaml:
+    - words: updates can still fill etcd
+      run: published/etcd-quota-brownout
+      claim: updates-bypass-the-limits
+      verdict: confirmed
+    - words: A quota stops creates
+      run: published/etcd-quota-brownout
+      claim: business-data-stop-the-cluster
+      verdict: refuted
+    - words: Encryption at rest only hides it
+      run: published/data-exposure
+      claim: encryption-helps
+      verdict: confirmed
+    - words: slowed down another in every run
+      run: published/tenant-against-tenant
+      claim: the-quiet-tenant-waits
+      verdict: confirmed
+    - words: its p99 stayed within 1 s
+      run: published/design-remedies
+      claim: the-quiet-tenant-meets-the-objective
+      verdict: confirmed
+    - words: the other has no remedy
+      run: published/design-remedies
+      claim: removing-finalizers-races
+      verdict: confirmed
+    - words: a separate run found violations
+      run: consistency/consistency-kine
+      claim: history-is-violated
+      verdict: confirmed
+    - words: a user who can deploy beside the application can read its objects
+      run: published/indirect-access
+      claim: detours-work
+      verdict: confirmed
+    - words: An API server of its own protects the cluster from it, but has no quotas
+      run: published/own-api-server
+      claim: the-quota-is-ignored
+      verdict: confirmed
+    - words: A cache keeps only the reads working
+      run: published/control-plane-outage
+      claim: writes-fail
+      verdict: confirmed
+    - words: With 3,000, small compactions did no harm
+      run: published/slow-disk
+      claim: an-ordinary-disk-is-too-slow
+      verdict: refuted
+  harness/report/src/register/register.yaml:
+    - words: kine on PostgreSQL lost acknowledged creates
+      run: consistency/lost-creates
+      claim: creates-are-lost
+      verdict: confirmed
+    - words: and streamed lists did not
+      run: published/rolling-restart-storm
+      claim: a-server-runs-out
+      verdict: refuted
+    - words: protects the Leases
+      run: published/slow-disk-lease
+      claim: the-lease-is-lost
+      verdict: refuted
+  harness/report/templates/case.html:
+    - words: A second API server does not reduce the budget for a recovery
+      run: published/rolling-restart-storm
+      claim: one-server-gets-all
+      verdict: confirmed
+    - words: the published load is only 25 writes/s with 20 watchers
+      run: published/design-size-replicated
+      claim: the-load-is-carried
+      verdict: confirmed
+    - words: also in a rolling restart
+      run: published/design-bad-day-rolling
+      claim: it-recovers
+      verdict: confirmed
+  docs/design.md:
+    - words: The design also recovered from a crash under the published load
+      run: published/design-bad-day
+      claim: it-recovers
+      verdict: confirmed
+  docs/update-loops.md:
+    - words: This works only before etcd is full
+      run: published/update-rate-limit
+      claim: first-aid-comes-too-late
+      verdict: confirmed
+  docs/backup.md:
+    - words: each status is missing
+      run: published/cluster-loss
+      claim: exported-data-are-lost
+      verdict: confirmed
+  README.md:
+    - words: A full etcd also rejected
+      run: published/etcd-quota-brownout
+      claim: business-data-stop-the-cluster
+      verdict: confirmed
+    - words: the API server ran out of memory
+      run: published/watch-storm
+      claim: a-crash-causes-more
+      verdict: confirmed
+    - words: permissions that it did not need
+      run: published/rbac-leak
+      claim: more-than-was-meant
+      verdict: confirmed
+    - words: 16 writers of one counter lost
+      run: published/conflict-rate
+      claim: merge-patches-lose-updates
+      verdict: confirmed
+    - words: PostgreSQL had the same problem
+      run: published/conflict-rate
+      claim: blind-updates-are-lost-too
+      verdict: confirmed
+
+# Words in the reports of reports/thresholds, whose limits the needs, the register, the calculator and `watch-fan-out` cite.
+limits:
+  threshold-storm: "A problem from 16 watchers on; none at 10"
+  threshold-storm-streamed: "Kills for lack of memory: 0"
+  threshold-bytes: "a problem from 16,000 objects on; none at 10,000"
+  threshold-objects: "500,000"
+  threshold-watchers: "10/s: a problem from 6,800 watchers on; none at 5,600"

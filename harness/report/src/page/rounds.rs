@@ -1,0 +1,173 @@
+//! The section of a repeated run: how each round ended, which verdicts vary, and the numbers of all rounds.
+
+use kab_evidence::record::{RoundOutcome, RunState};
+use kab_verdict::rounds::tallies;
+use kab_verdict::{Evaluation, RunOutcome};
+
+use super::Figure;
+use crate::display::labels::{self, cell_name};
+use crate::display::numbers::{NO_DATA, or_no_data, ratio_with_range, with_extremes};
+use crate::display::table::Table;
+use crate::display::thresholds;
+use crate::finding::{Finding, outcome};
+use crate::ordered;
+use crate::plot::{self, Strip, StripGroup};
+use crate::rounds::{CellNumber, CellRatio, RepeatedNumber, numbers};
+
+pub(super) const FILE: &str = "rounds.svg";
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RoundsSection {
+    /// The rounds and, if there are any, the verdicts that vary.
+    pub results: Vec<Table>,
+    pub chart: Option<Figure>,
+    /// The values behind the chart: a table for each measurement.
+    pub values: Vec<Table>,
+    /// A table for each pair of setups.
+    pub ratios: Vec<Table>,
+}
+
+impl RoundsSection {
+    /// Returns `None` for a single run.
+    pub(super) fn of(evaluation: &Evaluation) -> Option<Self> {
+        if evaluation.rounds.is_empty() {
+            return None;
+        }
+        let numbers = numbers(evaluation);
+        let mut results = vec![endings(evaluation), varying_verdicts(evaluation)];
+        results.retain(|table| !table.rows.is_empty());
+        Some(Self {
+            results,
+            chart: chart(evaluation, &numbers),
+            values: numbers.iter().map(|number| values(evaluation, number)).collect(),
+            ratios: ratios(evaluation, &numbers),
+        })
+    }
+}
+
+/// Says how to read the report, and what went wrong in any round.
+pub(super) fn reservations(evaluation: &Evaluation) -> Vec<String> {
+    let count = evaluation.rounds.len();
+    let typical = evaluation.record.round.map_or(1, |round| round.number);
+    let mut lines = vec![format!(
+        "This report combines {count} runs. It gives the worst of their verdicts and the median of their numbers. \
+         The details are those of round {typical}."
+    )];
+    for (round, number) in evaluation.rounds.iter().zip(1..) {
+        let Some(round) = round else {
+            lines.push(format!("Round {number} has no report; `kab resume` runs it."));
+            continue;
+        };
+        let problems: Vec<_> = match &round.record.state {
+            RunState::Failed { reason } => {
+                vec![format!("It failed: {}", reason.lines().next().unwrap_or_default())]
+            }
+            RunState::Running | RunState::Interrupted => {
+                vec!["It stopped early; `kab resume` runs the rest.".to_owned()]
+            }
+            RunState::Complete => {
+                outcome::reservations(round).chain(outcome::why_no_verdict(&round.record)).collect()
+            }
+        };
+        lines.extend(problems.iter().map(|problem| format!("Round {number}: {problem}")));
+    }
+    lines
+}
+
+fn setup(evaluation: &Evaluation, id: &str) -> String {
+    let cell = evaluation.record.cells.iter().find(|cell| cell.id == id);
+    cell.map_or_else(|| id.to_owned(), cell_name)
+}
+
+fn endings(evaluation: &Evaluation) -> Table {
+    let mut table = Table::new("Rounds", &["", "result", "first system", "commit of kab"]);
+    for ((round, outcome), number) in
+        evaluation.rounds.iter().zip(&evaluation.record.rounds).zip(1..)
+    {
+        let record = round.as_ref().map(|round| &round.record);
+        let first = record.and_then(|record| record.cells.first());
+        let cells = vec![
+            round.as_ref().map_or_else(|| "No report".to_owned(), |round| result(round, *outcome)),
+            or_no_data(first.map(|cell| labels::system(&cell.system))),
+            or_no_data(record.and_then(|record| record.kab_commit.as_ref())),
+        ];
+        table.row(format!("Round {number}"), cells);
+    }
+    table
+}
+
+fn result(round: &Evaluation, outcome: RoundOutcome) -> String {
+    let risk = round.risk.as_ref();
+    let finding =
+        risk.and_then(|risk| Finding::of(risk, &round.thresholds, RunOutcome::of(&round.record)));
+    let verdict = match (outcome, finding) {
+        (RoundOutcome::Failed, _) => "Failed".to_owned(),
+        (_, Some(finding)) => finding.verdict,
+        (_, None) => "No claim was evaluated".to_owned(),
+    };
+    let mut details = Vec::from_iter(thresholds::passed(&round.thresholds));
+    details.extend(round.record.resumed.iter().map(|resumption| match resumption.found {
+        RunState::Failed { .. } => "resumed after a failure".to_owned(),
+        _ => "resumed".to_owned(),
+    }));
+    if details.is_empty() { verdict } else { format!("{verdict}\n{}", details.join(", ")) }
+}
+
+fn varying_verdicts(evaluation: &Evaluation) -> Table {
+    let mut table = Table::new("Verdicts that vary", &["claim", "setup", "verdicts"]);
+    for verdict in evaluation.record.verdicts.iter().filter(|verdict| verdict.varies().is_some()) {
+        table.row(&verdict.claim, vec![setup(evaluation, &verdict.cell), tallies(&verdict.rounds)]);
+    }
+    table
+}
+
+fn chart(evaluation: &Evaluation, numbers: &[RepeatedNumber]) -> Option<Figure> {
+    let strip = |CellNumber { cell, number }: &CellNumber| Strip {
+        name: setup(evaluation, cell),
+        median: number.value.unwrap_or_default(),
+        text: with_extremes(number),
+        rounds: number.rounds.iter().map(|round| round.as_ref()?.value).collect(),
+    };
+    let groups = numbers.iter().map(|number| StripGroup {
+        title: number.what.clone(),
+        strips: number.cells.iter().map(strip).collect(),
+    });
+    let groups: Vec<_> = groups.collect();
+    (!groups.is_empty()).then(|| Figure {
+        title: "Each dot is one round, and each bar ends at the median".to_owned(),
+        description: "The tables below have the same numbers.".to_owned(),
+        caption: String::new(),
+        legend: Vec::new(),
+        plot: plot::strips(&groups),
+    })
+}
+
+fn values(evaluation: &Evaluation, repeated: &RepeatedNumber) -> Table {
+    let mut table = Table::new(&repeated.what, &["", "median"]);
+    table.head.extend((1..=evaluation.rounds.len()).map(|number| format!("round {number}")));
+    for CellNumber { cell, number } in &repeated.cells {
+        let rounds =
+            number.rounds.iter().map(|round| round.as_ref().map_or(NO_DATA, |round| &round.text));
+        let cells = [number.text.as_str()].into_iter().chain(rounds);
+        table.row(setup(evaluation, cell), cells.map(str::to_owned).collect());
+    }
+    table
+}
+
+fn ratios(evaluation: &Evaluation, numbers: &[RepeatedNumber]) -> Vec<Table> {
+    let rows = numbers.iter().flat_map(|number| {
+        number.ratios.iter().map(move |CellRatio { numerator, denominator, ratio }| {
+            ((numerator, denominator), (&number.what, ratio))
+        })
+    });
+    let tables = ordered::group(rows).into_iter().map(|((numerator, denominator), rows)| {
+        let [above, below] = [numerator, denominator].map(|cell| setup(evaluation, cell));
+        let caption = format!("“{above}” divided by “{below}”, within each round");
+        let mut table = Table::new(caption, &["", "median (range)", "rounds"]);
+        for (what, ratio) in rows {
+            table.row(what, vec![ratio_with_range(ratio), ratio.rounds.to_string()]);
+        }
+        table
+    });
+    tables.collect()
+}

@@ -1,0 +1,144 @@
+//! Combines the rounds of a repeated run into one evaluation, which reports and comparisons read like any other.
+//!
+//! | part | comes from |
+//! |---|---|
+//! | each verdict | the round in which it was worst, so that good news needs all rounds |
+//! | each [`Number`] | the median of the rounds in which its cell is valid |
+//! | timelines, events and other details | one typical round |
+
+use kab_evidence::record::{RoundOutcome, RunRecord, RunState, Tally, Verdict, VerdictRecord};
+use kab_scenario::model::{Scenario, Spec};
+
+use crate::findings::risk::{Risk, risk};
+use crate::findings::tone::{Tone, apply_problem_defaults};
+use crate::measure::measurements::CellMeasurements;
+use crate::measure::query::number::Number;
+use crate::values::axes::{amount, sentence};
+use crate::{Evaluation, RunOutcome};
+
+/// `rounds` has each planned round, or `None` if it has no report. Returns `None` if none has one.
+pub fn combine(rounds: Vec<Option<Evaluation>>, scenario: &Scenario) -> Option<Evaluation> {
+    let mut spec = scenario.spec.clone();
+    apply_problem_defaults(&mut spec);
+    let mut combined = typical_round(&rounds, &spec)?.clone();
+    for verdict in &mut combined.record.verdicts {
+        *verdict = worst(verdict, &rounds, &spec);
+    }
+    for cell in &mut combined.cells {
+        let valid = rounds.iter().map(|round| valid_cell(round.as_ref()?, &cell.cell).cloned());
+        cell.rounds = valid.collect();
+    }
+    combined.record.rounds = rounds.iter().map(|round| outcome(round.as_ref())).collect();
+    let finding = risk(&spec, &combined.record, &combined.cells);
+    combined.risk = Some(Risk { title: scenario.metadata.title.clone(), ..finding });
+    Some(Evaluation { rounds, ..combined })
+}
+
+fn outcome(round: Option<&Evaluation>) -> RoundOutcome {
+    let Some(Evaluation { record, .. }) = round else { return RoundOutcome::NoReport };
+    match (RunOutcome::of(record), &record.state) {
+        (RunOutcome::AsExpected, _) => RoundOutcome::AsExpected,
+        (RunOutcome::Unexpected, _) => RoundOutcome::Unexpected,
+        (RunOutcome::Inconclusive, RunState::Failed { .. }) => RoundOutcome::Failed,
+        (RunOutcome::Inconclusive, _) => RoundOutcome::Inconclusive,
+    }
+}
+
+fn valid_cell<'a>(round: &'a Evaluation, id: &str) -> Option<&'a CellMeasurements> {
+    let mut cells = round.record.cells.iter().zip(&round.cells);
+    let (cell, measured) = cells.find(|(cell, _)| cell.id == id)?;
+    (round.record.validity.is_valid() && cell.validity.is_valid()).then_some(measured)
+}
+
+fn tone(verdict: &VerdictRecord, spec: &Spec) -> Tone {
+    let claim = spec.claims.iter().find(|claim| claim.id == verdict.claim);
+    claim.map_or(Tone::Neutral, |claim| Tone::as_assertion(claim, verdict.verdict))
+}
+
+fn is_unexpected(verdict: &VerdictRecord) -> bool {
+    verdict.verdict != Verdict::Inconclusive && !verdict.as_expected()
+}
+
+/// Among the most complete rounds with the most problems, picks the one with the median result.
+fn typical_round<'a>(rounds: &'a [Option<Evaluation>], spec: &Spec) -> Option<&'a Evaluation> {
+    let rank = |round: &Evaluation| {
+        let RunRecord { state, cells, verdicts, .. } = &round.record;
+        let is_complete = *state == RunState::Complete;
+        // Each round of a search tests other values, and fails at some of them on purpose.
+        if spec.searched().is_some() {
+            return (is_complete, 0, 0, 0);
+        }
+        let valid = cells.iter().filter_map(|cell| valid_cell(round, &cell.id));
+        let unexpected = verdicts.iter().filter(|verdict| is_unexpected(verdict));
+        let problems = verdicts.iter().filter(|verdict| tone(verdict, spec) == Tone::Bad);
+        (is_complete, valid.count(), unexpected.count(), problems.count())
+    };
+    let highest = rounds.iter().flatten().map(rank).max()?;
+    let candidates = rounds.iter().flatten().filter(|round| rank(round) == highest);
+    let mut candidates: Vec<_> =
+        candidates.map(|round| (main_result(round, spec).unwrap_or_default(), round)).collect();
+    candidates.sort_by(|a, b| a.0.total_cmp(&b.0));
+    Some(candidates[(candidates.len() - 1) / 2].1)
+}
+
+/// Returns the limit or the headline number of the scenario's first system, whenever that ran.
+fn main_result(round: &Evaluation, spec: &Spec) -> Option<f64> {
+    let system = spec.systems.first()?.name();
+    if let Some(limit) = round.thresholds.iter().find(|limit| limit.system == system) {
+        return amount(&limit.passed.as_ref()?.value);
+    }
+    let mut cells = round.record.cells.iter().zip(&round.cells);
+    let (cell, measured) = cells.find(|(cell, _)| cell.system == system)?;
+    Number::headline(spec.headline.as_ref()?, &cell.axes, measured)?.value
+}
+
+/// Returns the worst verdict on the claim and cell of `typical`: an unexpected one, or else a problem, or else an undecided one.
+fn worst(typical: &VerdictRecord, rounds: &[Option<Evaluation>], spec: &Spec) -> VerdictRecord {
+    let found: Vec<_> = rounds.iter().map(|round| counterpart(typical, round.as_ref())).collect();
+    let numbered =
+        found.iter().zip(1_u32..).filter_map(|(verdict, number)| Some((verdict.as_ref()?, number)));
+    let worst = numbered.min_by_key(|(verdict, _)| {
+        (!is_unexpected(verdict), tone(verdict, spec).rank(verdict.verdict), *verdict != typical)
+    });
+    let Some((worst, number)) = worst else { return typical.clone() };
+    let rounds: Vec<_> = found.iter().map(|verdict| Some(verdict.as_ref()?.verdict)).collect();
+    let introduction = format!("{}. Round {number}:", tallies(&rounds));
+    VerdictRecord {
+        reason: format!("{introduction} {}", worst.reason),
+        summary: worst.summary.as_ref().map(|summary| format!("{introduction} {summary}")),
+        rounds,
+        ..worst.clone()
+    }
+}
+
+/// A round that stopped before the cell leaves the claim undecided. A complete round without it did not need it.
+fn counterpart(verdict: &VerdictRecord, round: Option<&Evaluation>) -> Option<VerdictRecord> {
+    if let Some(Evaluation { record, .. }) = round {
+        let mut verdicts = record.verdicts.iter();
+        let found =
+            verdicts.find(|other| other.claim == verdict.claim && other.cell == verdict.cell);
+        if found.is_some() || record.state == RunState::Complete && record.validity.is_valid() {
+            return found.cloned();
+        }
+    }
+    Some(VerdictRecord {
+        verdict: Verdict::Inconclusive,
+        reason: "It has no result for this setup.".to_owned(),
+        summary: None,
+        on_saturated_machine: None,
+        before_controls: None,
+        shows_loss: false,
+        measurements: Default::default(),
+        ..verdict.clone()
+    })
+}
+
+/// Returns a text such as `Confirmed in 2 of 3 runs, refuted in 1 of 3 runs`.
+pub fn tallies(rounds: &[Option<Verdict>]) -> String {
+    let tally = |verdict: Verdict| {
+        let count = rounds.iter().filter(|round| **round == Some(verdict)).count();
+        (count > 0).then(|| format!("{verdict} {}", Tally { count, of: rounds.len() }))
+    };
+    let verdicts = [Verdict::Confirmed, Verdict::Refuted, Verdict::Inconclusive];
+    sentence(&verdicts.into_iter().filter_map(tally).collect::<Vec<_>>().join(", "))
+}

@@ -122,7 +122,7 @@ spec:
       oneOutcome: The scenario runs one load. `write-throughput` raises the rate until writes miss the same objective.
       needs: [run.valid, host.backgroundCores < 0.3, host.steal < 0.1]
       confirmed: >-
-        [write.response.p99, cancel.response.p99, read.response.p99].all(time, time <= duration("1s"))
+        [write.response.bound.p99.high, cancel.response.bound.p99.high, read.response.bound.p99.high].all(time, time <= duration("1s"))
         && (write.ops.ok + cancel.ops.ok + read.ops.ok) * 100 >= (write.ops.scheduled + cancel.ops.scheduled + read.ops.scheduled) * 99
       refuted: >-
         [write.response.p99, cancel.response.p99, read.response.p99].exists(time, time > duration("1s"))
@@ -130,6 +130,7 @@ spec:
       shows: { what: CPU cores that the servers used, value: write.cost.cores }
       threshold: >-
         Kubernetes' own objective for single objects (kubernetes/community, sig-scalability/slos/api_call_latency.md).
+        Requests meet it only if the upper 95 % bound of their p99 does.
 
     - id: every-write-succeeds
       statement: Every write succeeds, after at most ten retries.

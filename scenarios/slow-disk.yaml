@@ -14,7 +14,8 @@ spec:
   question: >-
     Clients write 100 and read 20 of 10,000 orders per second, as `design-size` does by default, but at random, with 10 watchers, and without quota and policies.
     The kernel limits the database's disk to 3,000 IOPS, then to 500, and then to 120, for 40 s each. These are the rates of AWS gp3, and of Azure
-    P10 and P4 without burst credits. Do 99 % of the writes succeed within 1 s? etcd is compacted every 15 s instead of every five minutes,
+    P10 and P4 without burst credits. Do 99 % of the writes succeed within 1 s? A p99 below that leaves the claim undecided, unless its upper 95 % bound is below it, too.
+    etcd is compacted every 15 s instead of every five minutes,
     and no setup runs without compactions, so the test does not show their part in a delay.
     PostgreSQL gets the same disk, and a checkpoint at each speed. NATS keeps a fast disk, and PostgreSQL has no TLS and no read before an update.
   evidence:

@@ -5,7 +5,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: three-backends
-  title: At full load, PostgreSQL and NATS accept about {ratio} times as many creates per second as Kubernetes
+  title: In a short burst, PostgreSQL and NATS accept about {ratio} times as many creates per second as Kubernetes
   summary: How many reads, updates and creates does each backend serve, and how quickly?
 spec:
   question: >-

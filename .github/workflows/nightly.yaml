@@ -78,6 +78,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with: { go-version: "1.26", cache: false }
+      - run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
       - name: Get the accepted runs and the trends
         uses: actions/cache/restore@v5
         with:

@@ -45,6 +45,38 @@ fn kab(sandbox: &Sandbox, args: &[&str], code: i32) -> String {
     assert_exit(&output, code) + &String::from_utf8_lossy(&output.stdout)
 }
 
+/// Makes the run the member of a suite, and returns which rounds that suite's JUnit file complains about.
+#[track_caller]
+fn rounds_in_junit(sandbox: &Sandbox, code: i32) -> [bool; 3] {
+    let mut suite = read_json(sandbox, "../pages/published.json");
+    suite["runs"][0]["name"] = "run".into();
+    fs::write(sandbox.path().join("suite.json"), suite.to_string()).unwrap();
+    kab(sandbox, &["report", "."], code);
+    [1, 2, 3].map(|round| sandbox.read("../junit.xml").contains(&format!("run [round {round}]")))
+}
+
+#[test]
+fn a_round_without_an_expected_problem_fails_the_run_but_does_not_hide_the_problem() {
+    let sandbox = stored();
+    for round in 1..=3 {
+        let file = format!("round-{round}/record.json");
+        let mut record = read_json(&sandbox, &file);
+        record["scenario"]["set"] = json!(["claims.it-works.problem=confirmed"]);
+        fs::write(sandbox.out().join(file), record.to_string()).unwrap();
+    }
+    let terminal = kab(&sandbox, &["report", "run"], 1);
+    assert!(terminal.contains("✗ problem in 2 of 3 runs"), "{terminal}");
+    assert!(terminal.contains("Round 2: The claim it-works was refuted"), "{terminal}");
+    assert_eq!(rounds_in_junit(&sandbox, 1), [false, true, false]);
+}
+
+#[test]
+fn rounds_of_two_versions_need_force_and_are_named() {
+    let sandbox = with_second_round(|record| record["kabVersion"] = "0.0.1".into());
+    assert!(kab(&sandbox, &["resume", "run"], 2).contains("--force"));
+    assert!(kab(&sandbox, &["report", "run"], 0).contains("another build of kab"));
+}
+
 #[test]
 fn stored_and_published_rounds_keep_each_verdict_and_each_number() {
     let sandbox = stored();
@@ -87,6 +119,11 @@ fn only_rounds_that_agree_are_green_and_one_bad_round_is_a_regression() {
         terminal.contains("✓ No problem found") && !terminal.contains("Verdicts that vary"),
         "{terminal}"
     );
+    assert_eq!(rounds_in_junit(&good, 0), [false; 3]);
+    assert!(
+        !terminal.contains("another build")
+            && !kab(&good, &["compare", ".", "."], 0).contains("a round of B")
+    );
     let bad = format!("{STORED}/run");
     for (a, b, code) in [("run", "run", 0), ("run", &bad, 1), ("run/round-1", &bad, 1)] {
         let comment = kab(&good, &["compare", a, b, "--fail-on", "regression"], code);
@@ -117,8 +154,10 @@ fn a_failed_invalid_or_missing_round_is_shown_and_leaves_the_claims_undecided() 
         let rounds = report["repeated"][0]["cells"][0]["number"]["rounds"].as_array().unwrap();
         assert!(rounds.iter().map(Value::is_null).eq([false, true, false]));
         kab(sandbox, &["compare", "run", "run"], 3);
+        assert_eq!(rounds_in_junit(sandbox, 3), [false, true, false]);
+        assert!(kab(sandbox, &["compare", ".", "."], 0).contains("a round of B"));
     }
-    assert!(kab(&failed, &["resume", "run"], 3).contains("round-2 has run already"));
+    assert!(kab(&failed, &["resume", "run", "--force"], 3).contains("round-2 has run already"));
 }
 
 #[test]

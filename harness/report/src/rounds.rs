@@ -24,6 +24,12 @@ pub struct RepeatedNumber {
     pub ratios: Vec<CellRatio>,
 }
 
+impl RepeatedNumber {
+    fn medians(&self) -> impl Iterator<Item = (&str, Option<f64>)> {
+        self.cells.iter().map(|found| (found.cell.as_str(), found.number.value))
+    }
+}
+
 /// A measurement in one matrix cell.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct CellNumber {
@@ -61,7 +67,7 @@ pub fn numbers(evaluation: &Evaluation) -> Vec<RepeatedNumber> {
     if let Some(what) = evaluation.risk.as_ref().and_then(|risk| risk.headline.as_ref())
         && let Some(headline) =
             read(evaluation, what, |cell, _| finding_in(evaluation, cell)?.1.cloned())
-        && numbers.iter().all(|number| number.cells != headline.cells)
+        && numbers.iter().all(|number| !number.medians().eq(headline.medians()))
     {
         numbers.insert(0, headline);
     }
@@ -91,7 +97,10 @@ fn read(
     number: impl Fn(&CellRecord, &CellMeasurements) -> Option<Number>,
 ) -> Option<RepeatedNumber> {
     let cells = evaluation.record.cells.iter().zip(&evaluation.cells);
+    let experiment = evaluation.risk.as_ref().and_then(|risk| risk.experiment.as_ref());
+    let is_baseline_comparable = experiment.is_none_or(|arms| arms.no_baseline.is_none());
     let mut found: Vec<_> = cells
+        .filter(|(cell, _)| is_baseline_comparable || cell.system != System::Conventional.name())
         .filter_map(|(cell, measured)| Some((cell, number(cell, measured)?)))
         .filter(|(_, number)| number.value.is_some())
         .collect();

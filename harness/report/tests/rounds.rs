@@ -23,7 +23,16 @@ fn the_median_comes_with_its_range_and_says_if_a_round_is_missing() {
     let partial = Number::median(vec![Some(count(5.0)), None, Some(count(2.0))]).unwrap();
     assert_eq!(partial.with_range(), "between 2 and 5 (2 to 5 in 2 of 3 runs)");
     assert_eq!(partial.value, Some(3.5));
+    assert!(with_extremes(&partial).ends_with("(2 to 5, measured in 2 of 3 runs)"));
     assert_eq!(Number::median(vec![None, None]), None);
+
+    let none_lost =
+        [452, 396, 411].map(|total| Some(Number { text: format!("0 of {total}"), ..count(0.0) }));
+    let none_lost = Number::median(none_lost.into()).unwrap();
+    assert_eq!(
+        [with_extremes(&none_lost), none_lost.with_range()],
+        ["0 of 396", "0 of 396 (the same in 3 runs)"]
+    );
 
     let times =
         [0.004, 0.002].map(|seconds| Some(Number { unit: Unit::Seconds, ..count(seconds) }));

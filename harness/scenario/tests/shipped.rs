@@ -31,6 +31,7 @@ fn every_risk_has_its_evidence_its_arms_and_a_control() {
         "consistency",
         "quick",
         "large-machine",
+        "sizes",
     ]
     .map(|name| {
         load_suite(name, &[], &[]).unwrap_or_else(|errors| {

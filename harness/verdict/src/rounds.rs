@@ -71,7 +71,7 @@ fn typical_round<'a>(rounds: &'a [Option<Evaluation>], spec: &Spec) -> Option<&'
         let valid = cells.iter().filter_map(|cell| valid_cell(round, &cell.id));
         let unexpected = verdicts.iter().filter(|verdict| is_unexpected(verdict));
         let problems = verdicts.iter().filter(|verdict| tone(verdict, spec) == Tone::Bad);
-        (is_complete, valid.count(), unexpected.count(), problems.count())
+        (is_complete, valid.count(), problems.count(), unexpected.count())
     };
     let highest = rounds.iter().flatten().map(rank).max()?;
     let candidates = rounds.iter().flatten().filter(|round| rank(round) == highest);
@@ -92,13 +92,19 @@ fn main_result(round: &Evaluation, spec: &Spec) -> Option<f64> {
     Number::headline(spec.headline.as_ref()?, &cell.axes, measured)?.value
 }
 
-/// Returns the worst verdict on the claim and cell of `typical`: an unexpected one, or else a problem, or else an undecided one.
+/// Returns the worst verdict on the claim and cell of `typical`: a problem, or else an unexpected one, or else an undecided one.
 fn worst(typical: &VerdictRecord, rounds: &[Option<Evaluation>], spec: &Spec) -> VerdictRecord {
     let found: Vec<_> = rounds.iter().map(|round| counterpart(typical, round.as_ref())).collect();
     let numbered =
         found.iter().zip(1_u32..).filter_map(|(verdict, number)| Some((verdict.as_ref()?, number)));
     let worst = numbered.min_by_key(|(verdict, _)| {
-        (!is_unexpected(verdict), tone(verdict, spec).rank(verdict.verdict), *verdict != typical)
+        let tone = tone(verdict, spec);
+        (
+            tone != Tone::Bad,
+            !is_unexpected(verdict),
+            tone.rank(verdict.verdict),
+            *verdict != typical,
+        )
     });
     let Some((worst, number)) = worst else { return typical.clone() };
     let rounds: Vec<_> = found.iter().map(|verdict| Some(verdict.as_ref()?.verdict)).collect();

@@ -84,7 +84,8 @@ fn read_suite(path: &Path) -> Result<(String, Vec<RunResults>), Failure> {
     } else {
         let (folder, record) = SuiteFolder::open(path).or_exit(Exit::Usage)?;
         let started = record.runs.iter().filter(|entry| is_run(&folder.run(&entry.name)));
-        let runs = started.map(|entry| results(&entry.name, &folder.run(&entry.name)));
+        let runs =
+            started.filter_map(|entry| results(&entry.name, &folder.run(&entry.name)).transpose());
         let runs = runs.collect::<Result<Vec<_>, _>>()?;
         (record, runs)
     };
@@ -104,39 +105,34 @@ fn compare_suites(a: &Path, b: &Path) -> Result<Compared, Failure> {
     Ok(Compared { a: name_a, b: name_b, runs: [results_a, results_b], changes, latencies: None })
 }
 
-/// Loads the results of a run from its report, or else evaluates its evidence. Writes nothing.
-fn results(name: &str, path: &Path) -> Result<RunResults, Failure> {
+/// Loads the results of a run from its report, or else evaluates its evidence. Writes nothing. Returns `None` for a
+/// repeated run in which no round has a report.
+fn results(name: &str, path: &Path) -> Result<Option<RunResults>, Failure> {
     if RoundsFolder::exists(path) {
-        let combined = past::repeated(name, path).or_exit(Exit::Usage)?;
-        let path = path.display();
-        return combined.ok_or_else(|| {
-            Failure::usage(format!(
-                "no round in {path} has a report; continue with `kab resume {path}`"
-            ))
-        });
+        return past::repeated(name, path).or_exit(Exit::Usage);
     }
     let folder = &RunFolder::open(path).or_exit(Exit::Usage)?;
     if let Some(reported) = past::run(name, folder).or_exit(Exit::Usage)? {
-        return Ok(reported);
+        return Ok(Some(reported));
     }
     let Evaluation { record, cells, .. } = kab_verdict::evaluate(folder).or_exit(Exit::Usage)?;
-    Ok(RunResults::new(name, folder, record, cells))
+    Ok(Some(RunResults::new(name, folder, record, cells)))
 }
 
 /// Compares the worst verdicts and the medians. One side may be a single run.
 fn compare_rounds(a: &Path, b: &Path) -> Result<Compared, Failure> {
     let name = scenario_name(a)?;
     let read = |path: &Path| {
-        let run = results(&name, path)?;
-        let mut rounds = run.cells.iter().flat_map(|cell| &cell.rounds);
-        let lacks_round = run.thresholds.is_empty() && rounds.any(Option::is_none);
+        let run = results(&name, path)?.filter(|run| {
+            !run.lacks_a_round() && run.cells.iter().all(|cell| run.is_valid(&cell.cell))
+        });
         let path = path.display();
-        if lacks_round || !run.cells.iter().all(|cell| run.is_valid(&cell.cell)) {
+        let Some(run) = run else {
             let error = anyhow::anyhow!(
                 "cannot compare {path}, because measurements are missing or not valid; `kab report {path}` says why"
             );
             return Err(Failure { exit: Exit::Inconclusive, error });
-        }
+        };
         let label = match run.record.rounds.len() {
             0 => run.record.run.clone(),
             rounds => format!("{path} (the worst verdicts and the medians of {rounds} runs)"),

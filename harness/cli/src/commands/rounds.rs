@@ -10,7 +10,7 @@ use kab_evidence::rounds::{RoundsFolder, round_name};
 use kab_evidence::suite::SuiteEntry;
 use kab_report::publish::RunData;
 use kab_report::{Rendered, past};
-use kab_runner::Request;
+use kab_runner::{Request, ResumeError};
 use kab_scenario::load::sha256;
 use kab_scenario::model::Provider;
 use kab_scenario::{Loaded, Plan};
@@ -54,6 +54,14 @@ pub fn start(
 
 pub fn resume(args: &Resume) -> Result<Exit, Failure> {
     let folder = RoundsFolder::open(&args.run).or_exit(Exit::Usage)?;
+    for (name, round) in past::started(&folder.entry.name, folder.path()).or_exit(Exit::Usage)? {
+        let theirs = round.read_record().or_exit(Exit::Usage)?.kab_version;
+        let ours = env!("CARGO_PKG_VERSION");
+        if theirs != ours && !args.force {
+            return Err(ResumeError::OtherVersion { folder: name, theirs, ours })
+                .or_exit(Exit::Usage);
+        }
+    }
     run_remaining(&folder, &scenario(&folder)?, args)
 }
 

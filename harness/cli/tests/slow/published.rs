@@ -94,7 +94,7 @@ fn each_figure_in_the_table_of_backends_is_in_the_report_that_its_row_links_to()
     let links: Vec<_> = links.collect();
     assert!(links.len() >= 5);
     for (report, figures) in links {
-        for figure in figures.replace("<br>", " ").replace("≈ ", "").split('|').map(str::trim) {
+        for figure in figures.replace("<br>", " ").replace("† ", "").split('|').map(str::trim) {
             assert!(
                 figure.is_empty() || read(report).contains(&format!("| {figure} |")),
                 "{report} lacks {figure}"

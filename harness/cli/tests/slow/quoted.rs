@@ -67,6 +67,18 @@ fn each_result_in_words_is_still_the_published_one() {
 }
 
 #[test]
+fn the_main_figures_are_from_several_rounds_of_a_commit_without_changes() {
+    let families = kab_scenario::suite::list_suite("families").unwrap();
+    let families = families.iter().map(|run| (run.name.as_str(), 3));
+    for (name, count) in families.chain([("three-backends", 5), ("slow-disk", 3)]) {
+        let rounds =
+            run(&format!("published/{name}")).evaluated_by(|stored| stored.evaluation).rounds;
+        let commits = rounds.into_iter().filter_map(|round| round?.record.kab_commit);
+        assert!(commits.filter(|commit| commit.changed == Some(false)).count() >= count, "{name}");
+    }
+}
+
+#[test]
 fn the_calculator_allows_the_published_load_and_prints_what_its_runs_measured() {
     let [calm, restart] = ["published/design-size", "published/design-bad-day"].map(run);
     let measured =

@@ -1,9 +1,10 @@
 //! Formats counts, sizes, durations and missing values.
 
 pub use kab_evidence::counts::counted;
+use kab_evidence::record::Tally;
 use kab_verdict::Nanos;
 use kab_verdict::distribution::Summary;
-use kab_verdict::number::{Number, Unit};
+use kab_verdict::number::{Number, Unit, without_total};
 use kab_verdict::ratio::{Bound, Ratio};
 use kab_verdict::value::{bytes, grouped, significant};
 
@@ -60,11 +61,15 @@ pub fn rough(number: &Number) -> String {
     }
 }
 
-/// Returns the lowest and the highest round of a repeated run, if they differ: `7.7 ms to 9.1 ms`.
+/// Returns the lowest and the highest round of a repeated run, if they differ: `7.7 ms to 9.1 ms`. Also says if a round lacks the number.
 pub fn extremes(number: &Number) -> Option<String> {
     let (lowest, highest) = number.extremes()?;
-    let [lowest, highest] = [lowest, highest].map(rough);
-    (lowest != highest).then(|| format!("{lowest} to {highest}"))
+    let [lowest, highest] =
+        [lowest, highest].map(|number| without_total(&rough(number)).to_owned());
+    let mut parts = Vec::from_iter((lowest != highest).then(|| format!("{lowest} to {highest}")));
+    let measured = Tally { count: number.rounds.iter().flatten().count(), of: number.rounds.len() };
+    parts.extend((measured.count < measured.of).then(|| format!("measured {measured}")));
+    (!parts.is_empty()).then(|| parts.join(", "))
 }
 
 /// Like [`rough`], followed by the [`extremes`] in brackets.

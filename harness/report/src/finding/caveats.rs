@@ -3,7 +3,7 @@
 //! A control check is a claim that tests the scenario itself.
 
 use kab_evidence::kinds::StepVerb;
-use kab_evidence::record::{RunRecord, StepRecord};
+use kab_evidence::record::{RoundOutcome, RunRecord, StepRecord};
 use kab_evidence::results::ContendResults;
 use kab_verdict::axes::sentence;
 use kab_verdict::risk::Risk;
@@ -23,8 +23,19 @@ pub fn certainty(risk: &Risk, record: &RunRecord) -> Vec<String> {
     }
     match number.and_then(|number| Some((number.range.as_ref()?, number.samples))) {
         Some((range, Some(_))) => sentences.push(format!("95 % interval: {range}.")),
+        Some(_) if !record.rounds.is_empty() => {}
         Some((range, None)) => sentences.push(format!("{}.", sentence(range))),
         None => {}
+    }
+    let is_missing =
+        |round: &&RoundOutcome| matches!(round, RoundOutcome::Failed | RoundOutcome::NoReport);
+    let missing = record.rounds.iter().filter(is_missing).count();
+    if missing > 0 {
+        let planned = record.rounds.len();
+        sentences.push(format!(
+            "The result is incomplete, because {missing} of {planned} rounds failed or did not run."
+        ));
+        return sentences;
     }
     sentences.push(match (risk.controls, risk.controls_held) {
         (all, held) if held < all => "A control check FAILED.".to_owned(),

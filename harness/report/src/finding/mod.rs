@@ -137,7 +137,9 @@ impl Finding {
         });
         let own = Status::of_verdict(lead.tone, lead.verdict);
         let (status, verdict) = match (lead.tone, lead.verdict) {
-            (Tone::Bad, _) if best.tone == Tone::Good && arms.is_empty() => {
+            (Tone::Bad, _)
+                if best.tone == Tone::Good && arms.is_empty() && lead.varies.is_none() =>
+            {
                 (own, "Problem in the original design, none in the hardened one")
             }
             (Tone::Bad, _) => (own, "Problem found"),

@@ -5,6 +5,7 @@ use kab_verdict::tone::Tone;
 use kab_verdict::{Evaluation, RunOutcome, busy_machine};
 
 use crate::display::labels::cell_name;
+use crate::ordered;
 
 pub fn reservations(evaluation: &Evaluation) -> impl Iterator<Item = String> {
     [why_not_as_expected(&evaluation.record), other_work(evaluation), unchecked_events(evaluation)]
@@ -12,16 +13,38 @@ pub fn reservations(evaluation: &Evaluation) -> impl Iterator<Item = String> {
         .flatten()
 }
 
+/// The same for a complete round of a repeated run. Its undecided claims are only named, so that rounds can share a line.
+pub fn of_round(round: &Evaluation) -> impl Iterator<Item = String> {
+    let record = &round.record;
+    let undecided =
+        record.verdicts.iter().filter(|verdict| verdict.verdict == Verdict::Inconclusive);
+    let claims = ordered::unique(undecided.map(|verdict| format!("`{}`", verdict.claim)));
+    let gap = match first_validity_problem(record) {
+        Some(problem) => Some(format!("Some measurements are not valid. {problem}")),
+        None => {
+            (!claims.is_empty()).then(|| format!("kab could not decide {}.", claims.join(", ")))
+        }
+    };
+    [surprise(record), gap, other_work(round), unchecked_events(round)].into_iter().flatten()
+}
+
+fn surprise(record: &RunRecord) -> Option<String> {
+    let mut decided =
+        record.verdicts.iter().filter(|verdict| verdict.verdict != Verdict::Inconclusive);
+    let verdict = decided.find(|verdict| !verdict.as_expected())?;
+    Some(format!(
+        "The claim {} was {}, but the scenario expects the opposite. {}",
+        name(verdict, record),
+        verdict.verdict,
+        verdict.short_reason()
+    ))
+}
+
 fn why_not_as_expected(record: &RunRecord) -> Option<String> {
     let (undecided, decided): (Vec<_>, Vec<_>) =
         record.verdicts.iter().partition(|verdict| verdict.verdict == Verdict::Inconclusive);
-    if let Some(verdict) = decided.iter().find(|verdict| !verdict.as_expected()) {
-        return Some(format!(
-            "The claim {} was {}, but the scenario expects the opposite. {}",
-            name(verdict, record),
-            verdict.verdict,
-            verdict.short_reason()
-        ));
+    if let Some(surprise) = surprise(record) {
+        return Some(surprise);
     }
     if RunOutcome::of(record) == RunOutcome::AsExpected {
         return None;

@@ -1,5 +1,6 @@
 //! Renders the results of a suite as JUnit XML for CI servers, with a test case for each run and system.
 
+use kab_evidence::record::RoundOutcome;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::{Matrix, Row};
@@ -10,6 +11,7 @@ pub(super) fn junit(matrix: &Matrix) -> Result<String, ReportError> {
     for part in &matrix.parts {
         let mut suite = TestSuite::new(part.title.clone());
         suite.add_test_cases(part.rows.iter().flat_map(cases));
+        suite.add_test_cases(part.rows.iter().flat_map(round_cases));
         report.add_test_suite(suite);
     }
     Ok(report.to_string()?)
@@ -47,6 +49,24 @@ fn cases(row: &Row) -> Vec<TestCase> {
         case
     };
     row.cases.iter().map(case).collect()
+}
+
+/// The worst verdict of a repeated run can be an expected problem, which must not hide a round that went wrong.
+fn round_cases(row: &Row) -> impl Iterator<Item = TestCase> {
+    row.rounds.iter().zip(1..).filter_map(|(outcome, number)| {
+        let (kind, message) = match outcome {
+            RoundOutcome::AsExpected => return None,
+            RoundOutcome::Unexpected => {
+                (NonSuccessKind::Failure, "a claim did not come out as expected")
+            }
+            RoundOutcome::Inconclusive => (NonSuccessKind::Error, "the round is inconclusive"),
+            RoundOutcome::Failed => (NonSuccessKind::Error, "the round failed"),
+            RoundOutcome::NoReport => (NonSuccessKind::Error, "the round has no report"),
+        };
+        let mut status = TestCaseStatus::non_success(kind);
+        status.set_message(message);
+        Some(TestCase::new(format!("{} [round {number}]", row.name), status))
+    })
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 //!
 //! A control check is a claim that tests the scenario itself.
 
-use kab_evidence::record::{Conditions, RunRecord, RunState, Verdict};
+use kab_evidence::record::{Conditions, RoundOutcome, RunRecord, RunState, Verdict};
 use kab_evidence::suite::SuiteEntry;
 use kab_scenario::model::{Impact, Severity, Source};
 use kab_verdict::RunOutcome;
@@ -62,6 +62,9 @@ pub struct Row {
     /// The scenario's first claim.
     pub statement: String,
     pub state: State,
+    /// How each round of a repeated run ended.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rounds: Vec<RoundOutcome>,
     /// Why the machine could not start the run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_run: Option<String>,
@@ -157,6 +160,12 @@ impl Row {
         row.thresholds.clone_from(thresholds);
         row.picture = picture.as_ref().and_then(|picture| Picture::deserialize(picture).ok());
         row.state = match &record.state {
+            RunState::Complete if record.rounds.contains(&RoundOutcome::Failed) => {
+                State::Broken("one of its rounds failed".to_owned())
+            }
+            RunState::Complete if record.rounds.contains(&RoundOutcome::NoReport) => {
+                State::Broken("not all of its rounds have run".to_owned())
+            }
             RunState::Complete => State::Complete,
             RunState::Running => State::Broken("kab was killed, or is still running".to_owned()),
             RunState::Interrupted => State::Broken("it was interrupted".to_owned()),
@@ -172,6 +181,11 @@ impl Row {
             })
             .collect();
         row.surprises = surprises.iter().map(|(_, message)| message.clone()).collect();
+        row.rounds.clone_from(&record.rounds);
+        if surprises.is_empty() && record.rounds.contains(&RoundOutcome::Unexpected) {
+            row.surprises
+                .push("In at least one round, a claim did not come out as expected.".to_owned());
+        }
         row.bugs = OperatorBugs::of(record).bugs.into_iter().map(|bug| bug.title).collect();
         row.conditions = run_conditions(&record.conditions, record);
         let cores = caveats::shared_cores_warning(record)

@@ -79,9 +79,13 @@ impl Capacity {
 impl LoadTest {
     fn load(&'static self, evidence: Evidence<'_>) -> Option<Load> {
         let size = evidence.fill_from(&self.test, &self.size)?;
-        let (size, result) = match evidence.is_met(&self.test)? {
-            true => (size, &self.yes),
-            false => (format!("Failed: {size}"), &self.no),
+        let (size, result) = match evidence.is_met(&self.test) {
+            Some(true) => (size, &self.yes),
+            Some(false) => (format!("Failed: {size}"), &self.no),
+            None if evidence.is_valid(&self.test) => {
+                (format!("Not decided: {size}"), self.undecided.as_ref()?)
+            }
+            None => return None,
         };
         let result = evidence.fill_from(&self.test, result)?;
         Some(Load { run: self.test.run.as_deref()?, size, result })

@@ -36,7 +36,10 @@ pub(super) struct Catalogue {
 pub(super) struct BackendsTable {
     /// The columns. Each is also the ID of a matrix cell.
     pub systems: [String; 3],
-    pub measured: Vec<MeasuredRow>,
+    /// The head of the column that divides the third system by the second.
+    pub ratio: String,
+    pub speed: SpeedRows,
+    pub outage: MeasuredRow,
     pub servers: FixedRow,
     pub caption: String,
 }
@@ -48,7 +51,26 @@ pub(super) struct MeasuredRow {
     pub what: String,
     pub run: String,
     pub valid_if: BTreeMap<String, Verdict>,
-    pub says: String,
+    pub says: [String; 3],
+}
+
+/// The rows from the benchmark. `once` or `repeated` starts the caption.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(super) struct SpeedRows {
+    pub run: String,
+    pub valid_if: BTreeMap<String, Verdict>,
+    pub rows: Vec<SpeedRow>,
+    pub once: String,
+    pub repeated: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct SpeedRow {
+    pub what: String,
+    /// The measurement, as in claims.
+    pub value: String,
 }
 
 /// A row that no run decides.
@@ -84,6 +106,8 @@ pub(super) struct LoadTest {
     pub size: String,
     pub yes: String,
     pub no: String,
+    /// For valid measurements that neither meet the objective nor miss it.
+    pub undecided: Option<String>,
 }
 
 /// The possible overall answers, from worst to best, and two sentences that may be added to them.

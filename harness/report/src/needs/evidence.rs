@@ -41,13 +41,21 @@ impl<'a> Evidence<'a> {
         let agrees = |(claim, expected): (&String, &Verdict)| {
             let found =
                 verdicts.iter().find(|found| found.cell == test.cell && found.claim == *claim)?;
-            (found.verdict != Verdict::Inconclusive).then_some(found.verdict == *expected)
+            // What a test asks for must hold in each round of a repeated run.
+            let is_partly_good = found.varies().is_some() && found.verdict == *expected;
+            (found.verdict != Verdict::Inconclusive && !is_partly_good)
+                .then_some(found.verdict == *expected)
         };
         let results: Vec<_> = test.met_if.iter().map(agrees).collect();
         if results.contains(&Some(false)) {
             return Some(false);
         }
         (!results.contains(&None)).then_some(true)
+    }
+
+    /// Returns true if the test's cell has run, and its measurements count.
+    pub(super) fn is_valid(self, test: &Test) -> bool {
+        self.run(test).is_some_and(|run| run.is_valid(&test.cell))
     }
 
     /// Returns true if a claim of the test is inconclusive because the machine was too small.
@@ -87,7 +95,7 @@ impl<'a> Evidence<'a> {
         self.fill(&sentence, |arm| (arm == "test").then_some(test))
     }
 
-    fn number(self, test: &Test, path: Option<&str>) -> Option<Number> {
+    pub(super) fn number(self, test: &Test, path: Option<&str>) -> Option<Number> {
         let run = self.run(test)?;
         let measured = run.cells.iter().find(|cell| cell.cell == test.cell)?;
         let axes = &run.record.cells.iter().find(|cell| cell.id == test.cell)?.axes;

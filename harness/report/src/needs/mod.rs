@@ -259,7 +259,13 @@ impl Need {
             }
         }
         let has_remedy = support == Support::WithRemedy && self.remedy.is_some();
-        let no_baseline = self.no_baseline.as_deref().unwrap_or("not tested");
+        let has_run =
+            self.baseline.as_ref().is_some_and(|baseline| evidence.is_valid(&baseline.test));
+        let no_baseline = self.no_baseline.as_deref().unwrap_or(if has_run {
+            "not decided"
+        } else {
+            "not tested"
+        });
         let (mut baseline, baseline_text) = self
             .on_baseline(evidence, has_remedy)
             .unwrap_or((Support::NotTested, no_baseline.to_owned()));

@@ -30,39 +30,43 @@ answers:
   # Only if each need that concerns all applications is met.
   suited: >-
     Custom resources are suitable if each object has only a few kB and clients need no history of changes. How many objects fit depends on their
-    shape, the number of watchers and the API server's memory, so check your numbers with the calculator.
+    shape, the number of watchers and the API server's memory, so check your numbers with the calculator. Some providers limit the data of a whole cluster to between 55 and 400 MB.
 
 backends:
   systems: [naive, hardened, conventional]
-  measured:
-    - what: Latency of a write, at 40 writes/s
-      run: quickstart
-      validIf: &delivered { acknowledged-writes-are-stored: confirmed, delivered-exactly-once: confirmed }
-      says: "median {test:write.response.p50}, p99 {test:write.response.p99}"
-    - what: Time until a subscriber is notified
-      run: quickstart
-      validIf: *delivered
-      says: "median {test:write.delivery.lag.p50}"
-    - what: CPU time of all servers per write
-      run: quickstart
-      validIf: *delivered
-      says: "{test:write.cost.cpuPerOp}"
-    - what: Highest rate of creates, held for 6 s
-      run: write-throughput
-      validIf: { ten-a-second-are-nothing: confirmed }
-      says: "{test}"
-    - what: Reads and writes that worked without the control plane
-      run: control-plane-outage
-      validIf: { all-is-well-before: confirmed }
-      says: >-
-        {test:etcdReads.ops.ok + apiReads.ops.ok + etcdWrites.ops.ok + apiWrites.ops.ok} of
-        {test:etcdReads.ops.sent + apiReads.ops.sent + etcdWrites.ops.sent + apiWrites.ops.sent}
+  ratio: PostgreSQL ÷ hardened
+  speed:
+    run: three-backends
+    validIf: { the-full-load-is-served: confirmed }
+    rows:
+      - { what: Reads at full load, value: reads.rate.achieved }
+      - { what: CPU time for each of these reads, value: reads.cost.cpuPerOp }
+      - { what: Updates at full load, value: updates.rate.achieved }
+      - { what: CPU time for each of these updates, value: updates.cost.cpuPerOp }
+      - { what: Creates at full load, value: creates.rate.achieved }
+      - { what: CPU time for each of these creates, value: creates.cost.cpuPerOp }
+      - { what: Median time to their notification, value: creates.delivery.lag.p50 }
+      - { what: Median response time at 50 creates/s, value: steady.response.p50 }
+      - { what: Median time to a notification at that rate, value: steady.delivery.lag.p50 }
+    once: The speeds are from one run, so small differences can be noise.
+    repeated: >-
+      Each speed is the median of {rounds} rounds, with the lowest and the highest in brackets. The ratios are taken within a round.
+      † marks backends that we cannot tell apart, because their ranges overlap or are less than 5 % apart.
+  outage:
+    what: Requests served while its own database was down
+    run: control-plane-outage
+    validIf: { all-is-well-before: confirmed }
+    says:
+      - &withoutEtcd "{test:etcdReads.ops.ok + etcdWrites.ops.ok} of {test:etcdReads.ops.sent + etcdWrites.ops.sent}"
+      - *withoutEtcd
+      - "{test:sqlReads.ops.ok + sqlWrites.ops.ok} of {test:sqlReads.ops.sent + sqlWrites.ops.sent}"
   servers:
     what: Servers that you run besides Kubernetes
     cells: [&stateless "gateway, webhook, informer", *stateless, "gateway, PostgreSQL, relay, NATS, consumer"]
   caption: >-
-    Each row is one run on one machine, so compare only within a row. The highest rates are rough. PostgreSQL and NATS ran outside the
-    cluster and without TLS. The PostgreSQL backend worked without the control plane, but failed when we stopped its database.
+    Where notifications take seconds, the backend has postponed that work, which flatters the rate and the CPU time of its writes.
+    Kubernetes pays for TLS, RBAC, a webhook, and a second write for each create: an Event in the original design, and the quota in the hardened one.
+    PostgreSQL pays for row-level security, an outbox and NATS, but runs without TLS. Both wait for the disk, and share their CPU cores with the clients.
 
 # The loads that were carried. `{cores}` names the machine, and how much of it was busy.
 capacity:
@@ -72,12 +76,13 @@ capacity:
       calm:
         test: { run: design-size, cell: bare, metIf: &carried { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
         size: &size "{test:write.rate.intended + cancel.rate.intended} writes/s, {test:watch.watchers} watchers"
-        yes: &times "writes: median {test:write.response.p50}, p99 {test:write.response.p99}; {cores}"
+        yes: &times "writes: median {test:write.response.p50}, p99 {test:write.response.p99}; events: p99 {test:watch.lag.p99}; {cores}"
         no: *times
+        undecided: &wide "writes: median {test:write.response.p50}, p99 {test:write.response.p99}, with an upper 95 % bound of {test:write.response.bound.p99.high} against an objective of 1 s; events: p99 {test:watch.lag.p99}; {cores}"
       restart:
         test: { run: design-bad-day, cell: bare, metIf: &recovered { it-recovers: confirmed, nothing-is-lost: confirmed } }
         size: *size
-        yes: "after a crash and a pause of 4 s, the server needed {test:back.took} to become ready, {test:write.ops.scheduled - write.ops.ok} writes and {test:renewed.attempts - renewed.outcomes.applied} Lease renewals failed, and the watchers had caught up after {test:write.watched.recovery.took}"
+        yes: "after a crash and a pause of 4 s, the server needed {test:back.took} to become ready, {test:write.ops.scheduled - write.ops.ok} writes and {test:renewed.attempts - renewed.outcomes.applied} Lease renewals failed, and the watchers had caught up after {test:write.watched.recovery.took}; over five minutes, the p99 was {test:write.response.p99} for writes and {test:watch.lag.p99} for events"
         no: &stuck no recovery without a loss within five minutes
     - setup: The same, on two servers and three members
       calm:
@@ -85,10 +90,11 @@ capacity:
         size: *size
         yes: *times
         no: *times
+        undecided: *wide
       restart:
         test: { run: design-bad-day-rolling, cell: bare, changedSteps: [steps.down.fault, steps.back, steps.current.after, steps.current.wait.atMost], metIf: *recovered }
         size: *size
-        yes: "in a rolling restart, {test:write.ops.scheduled - write.ops.ok} writes failed, and all watchers caught up"
+        yes: "in a rolling restart, {test:write.ops.scheduled - write.ops.ok} writes failed, and all watchers caught up; over five minutes, the p99 was {test:write.response.p99} for writes and {test:watch.lag.p99} for events"
         no: *stuck
     - setup: PostgreSQL and NATS
       calm:
@@ -96,8 +102,9 @@ capacity:
         size: "{test:write.rate.intended + cancel.rate.intended} writes/s, {test:watch.watchers} subscribers"
         yes: *times
         no: *times
+        undecided: *wide
   caption: >-
-    We chose the design's loads to suit two slow cores, so they are not measured limits. On faster cores, an earlier version of the design carried 100 writes/s with 80 watchers.
+    We chose the design's loads to suit two slow cores, so they are not measured limits.
     Each cell is one run, with servers and clients on one machine; a calm day lasts 15 minutes. With 100 writes/s and 100 watchers, two of our three
     crash tests did not recover. PostgreSQL was not near its limit, and had less to do: no TLS, no quota, smaller events, and no read
     before an update.
@@ -510,8 +517,8 @@ needs:
     run: slow-disk
     open:
       label: "Open: it depends on the disk"
-      brief: With 120 IOPS, etcd fell behind, and PostgreSQL barely kept up. With 500, a large compaction delayed writes for seconds. With 3,000, small compactions did no harm.
-      says: "PostgreSQL is at the limit: it just met the objective in this run, and just missed it on kind."
+      brief: With 120 IOPS, etcd fell behind, and PostgreSQL was at its limit. With 500, a large compaction delayed writes for seconds. With 3,000, small compactions did no harm.
+      says: "With 120 IOPS, PostgreSQL is at its limit, and some runs of it have missed the objective."
     plain: { cell: bare, metIf: { a-small-disk-is-too-slow: refuted } }
     yes: The p99 of writes was {plain}.
     no: "The p99 of writes was {plain} with 120 IOPS, and {plain:fast.response.p99} with 3,000."

@@ -19,7 +19,10 @@ static FROZEN: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
         let design = need.design.iter().map(|design| &design.test);
         notes.chain(design).chain(need.baseline.iter().map(|baseline| &baseline.test))
     });
-    let others = others.chain(load_tests()).flat_map(|test| &test.run);
+    let others = others
+        .chain(load_tests())
+        .flat_map(|test| &test.run)
+        .chain([&CATALOGUE.backends.speed.run]);
     let names: BTreeSet<_> = CATALOGUE.needs.iter().map(|need| &need.run).chain(others).collect();
     let read = |name: &String| {
         let data = RunData::read(&folder.join(name)).unwrap().unwrap();
@@ -182,7 +185,11 @@ fn the_table_of_capacity_follows_the_verdicts() {
     let [carried, failed] = [carried, failed].map(Option::unwrap);
     assert!(carried.contains("[**100 writes/s, 100 subscribers**](postgresql-size/"), "{carried}");
     assert_eq!(["report.md", "Failed"].map(|text| carried.matches(text).count()), [5, 0]);
-    assert_eq!((failed.matches("Failed").count(), undecided), (5, None));
+    assert_eq!(failed.matches("Failed").count(), 5);
+    let undecided = undecided.unwrap();
+    assert_eq!(["report.md", "[**Not decided"].map(|text| undecided.matches(text).count()), [3, 3]);
+    runs.iter_mut().for_each(|run| run.record.validity.invalidate("The disk was full."));
+    assert_eq!(Capacity::of(&runs.iter().collect::<Vec<_>>()), None);
 }
 
 #[test]
@@ -276,16 +283,18 @@ fn the_backends_are_compared_only_by_runs_that_passed_their_checks() {
         rows.into_iter().find(|row| row.run == Some(run)).map(|row| row.cells)
     };
     let mut runs = FROZEN.clone();
-    assert_eq!(
-        cells(&runs, "control-plane-outage").unwrap(),
-        ["0 of 840", "0 of 840", "840 of 840"]
-    );
-    assert_eq!(cells(&runs, "write-throughput").unwrap()[0], "not tested");
+    assert_eq!(cells(&runs, "control-plane-outage").unwrap(), ["0 of 420"; 3]);
     let backends = Backends::of(&runs.iter().collect::<Vec<_>>()).unwrap();
     let own_rows = backends.table_of("control-plane-outage").unwrap().rows;
     assert_eq!(own_rows.len(), 1);
-    assert_eq!(own_rows[0].cells, ["0 of 840", "0 of 840", "840 of 840"]);
+    assert_eq!(own_rows[0].cells, ["0 of 420"; 3]);
     assert_eq!(backends.table_of("watch-storm"), None);
+
+    let mut without_original = runs.clone();
+    for run in &mut without_original {
+        run.record.verdicts.retain(|verdict| verdict.cell != "naive");
+    }
+    assert_eq!(cells(&without_original, "three-backends").unwrap()[0], "not tested");
 
     let verdicts = runs.iter_mut().flat_map(|run| &mut run.record.verdicts);
     for verdict in verdicts.filter(|verdict| verdict.cell == "naive") {
@@ -296,4 +305,19 @@ fn the_backends_are_compared_only_by_runs_that_passed_their_checks() {
         verdict.verdict = Verdict::Refuted;
     }
     assert_eq!(Backends::of(&runs.iter().collect::<Vec<_>>()), None);
+}
+
+#[test]
+fn the_speeds_have_their_range_and_mark_only_backends_that_are_close() {
+    let backends = Backends::of(&FROZEN.iter().collect::<Vec<_>>()).unwrap();
+    let row = |what: &str| backends.rows.iter().find(|row| row.what == what).unwrap();
+    let creates = row("Creates at full load");
+    assert_eq!(
+        creates.cells,
+        ["441/s (426/s to 447/s)", "387/s (359/s to 392/s)", "2,810/s (2,680/s to 2,941/s)"]
+    );
+    assert_eq!(creates.ratio, "7.3 (7.0 to 7.6)");
+    let reads = row("Reads at full load");
+    assert_eq!(reads.cells.each_ref().map(|cell| cell.starts_with('†')), [true, true, false]);
+    assert!(backends.caption.contains("median of 5 rounds"));
 }

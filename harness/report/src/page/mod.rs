@@ -55,6 +55,9 @@ use crate::register;
 /// The file of a timeline or a curve that leads the report.
 pub(crate) const PICTURE_FILE: &str = "finding.svg";
 
+/// Marks the data of a published run. Unlike other notes, it stands directly below the verdict.
+pub(crate) const OUTDATED_NOTE: &str = "The steps or settings of this scenario have changed since this run. The page shows the scenario as it ran.";
+
 /// All sections of a run's report.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Page {
@@ -196,6 +199,7 @@ impl Page {
                 .into_iter()
                 .chain(caveats::uncounted_rejections(evaluation))
                 .chain(reservations)
+                .chain(evaluation.notes.iter().find(|note| *note == OUTDATED_NOTE).cloned())
                 .map(|text| prose(&text))
                 .collect(),
             picture: Picture::of(evaluation),
@@ -241,6 +245,7 @@ impl Page {
             notes: evaluation
                 .notes
                 .iter()
+                .filter(|note| *note != OUTDATED_NOTE)
                 .map(|note| with_cell_names(note, &record.cells))
                 .collect(),
             loads,

@@ -1,10 +1,10 @@
 //! The section of a repeated run: how each round ended, which verdicts vary, and the numbers of all rounds.
 
-use kab_evidence::record::{RoundOutcome, RunState};
+use kab_evidence::record::{RoundOutcome, RunRecord, RunState};
 use kab_verdict::rounds::tallies;
 use kab_verdict::{Evaluation, RunOutcome};
 
-use super::Figure;
+use super::{Figure, OperatorBugs};
 use crate::display::labels::{self, cell_name};
 use crate::display::numbers::{NO_DATA, or_no_data, ratio_with_range, with_extremes};
 use crate::display::table::Table;
@@ -53,23 +53,54 @@ pub(super) fn reservations(evaluation: &Evaluation) -> Vec<String> {
         "This report combines {count} runs. It gives the worst of their verdicts and the median of their numbers. \
          The details are those of round {typical}."
     )];
+    let mut found = Vec::new();
     for (round, number) in evaluation.rounds.iter().zip(1..) {
         let Some(round) = round else {
             lines.push(format!("Round {number} has no report; `kab resume` runs it."));
             continue;
         };
-        let problems: Vec<_> = match &round.record.state {
-            RunState::Failed { reason } => {
-                vec![format!("It failed: {}", reason.lines().next().unwrap_or_default())]
-            }
-            RunState::Running | RunState::Interrupted => {
-                vec!["It stopped early; `kab resume` runs the rest.".to_owned()]
-            }
-            RunState::Complete => {
-                outcome::reservations(round).chain(outcome::why_no_verdict(&round.record)).collect()
-            }
-        };
-        lines.extend(problems.iter().map(|problem| format!("Round {number}: {problem}")));
+        let texts =
+            problems(round).into_iter().chain(differences(&round.record, &evaluation.record));
+        found.extend(texts.map(|text| (text, number.to_string())));
+    }
+    lines.extend(ordered::group(found).into_iter().map(|(text, numbers)| match &numbers[..] {
+        [number] => format!("Round {number}: {text}"),
+        _ => format!("Rounds {}: {text}", numbers.join(", ")),
+    }));
+    lines
+}
+
+fn problems(round: &Evaluation) -> Vec<String> {
+    match &round.record.state {
+        RunState::Failed { reason } => {
+            vec![format!("It failed: {}", reason.lines().next().unwrap_or_default())]
+        }
+        RunState::Running | RunState::Interrupted => {
+            vec!["It stopped early; `kab resume` runs the rest.".to_owned()]
+        }
+        RunState::Complete => outcome::of_round(round).collect(),
+    }
+}
+
+/// Names what the details of the `typical` round would hide about `round`.
+fn differences(round: &RunRecord, typical: &RunRecord) -> Vec<String> {
+    let shown = OperatorBugs::of(typical).bugs;
+    let bugs = OperatorBugs::of(round).bugs.into_iter();
+    let others = bugs.filter(|bug| shown.iter().all(|shown| shown.title != bug.title));
+    let mut lines: Vec<_> =
+        others.map(|bug| format!("Its own report has a further bug: {}", bug.title)).collect();
+    let [own, usual] = [round, typical].map(|record| {
+        let host = &record.conditions.host;
+        (
+            &record.kab_version,
+            &record.kab_commit,
+            &record.conditions.versions,
+            &host.cpu,
+            host.cores,
+        )
+    });
+    if round.state == RunState::Complete && own != usual {
+        lines.push("It ran with another build of kab, other servers or another CPU, so its numbers may not be comparable.".to_owned());
     }
     lines
 }

@@ -73,7 +73,7 @@ pub(crate) fn row_value<'a>(row: &'a TableRow, cell: &CellRecord) -> Option<&'a 
     arms.find_map(|arm| row.overrides.get(arm)).or(row.value.as_ref())
 }
 
-/// In a repeated run, a number is the median. If the rounds disagree on the harm, the cell shows the worst of them.
+/// In a repeated run, a number is the median. Unless all rounds agree on the harm, the cell shows the worst of them, and has no tick.
 fn cell(row: &TableRow, shown: &Shown<'_>) -> Option<StepCell> {
     let value = row_value(row, shown.record)?;
     let rounds = &shown.measured.rounds;
@@ -81,10 +81,11 @@ fn cell(row: &TableRow, shown: &Shown<'_>) -> Option<StepCell> {
         rounds.iter().flatten().filter_map(|round| read(row, value, round)).collect();
     if let Some(worst) = of_rounds.iter().min_by_key(|cell| cell.tone) {
         let count = of_rounds.iter().filter(|cell| cell.tone == worst.tone).count();
-        if count < of_rounds.len() {
+        if count < rounds.len() && of_rounds.iter().any(|cell| cell.tone != Tone::Neutral) {
             return Some(StepCell {
                 detail: Tally { count, of: rounds.len() }.to_string(),
-                ..worst.clone()
+                tone: worst.tone.min(Tone::Neutral),
+                text: worst.text.clone(),
             });
         }
     }

@@ -23,14 +23,13 @@ use super::redact::redact_paths;
 use super::rounding::round_charts;
 use super::{PublishError, io_error};
 use crate::output::document::Document;
+use crate::page::OUTDATED_NOTE;
 use crate::{ordered, past};
 
 pub(super) const FILE: &str = "data.json.gz";
 
 /// Marks the data of a revised run. Pages show [`revision_note`] instead.
 const REVISION_NOTE: &str = "Texts or claims of the scenario were revised after this run. Its steps and measurements are unchanged.";
-
-const OUTDATED_NOTE: &str = "The steps or settings of this scenario have changed since this run. The page shows the scenario as it ran.";
 
 const NOT_COMBINED: &str = "This is only one round of a repeated run. kab cannot combine them, because it cannot read their scenario.";
 

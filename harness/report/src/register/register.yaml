@@ -170,9 +170,9 @@ risks:
     runs: [no-index-no-join, tenant-against-tenant]
 
   - risk: Writes overload the API server
-    severity: major
+    severity: minor
     harm: Requests wait or fail.
-    from: You write hundreds of objects per second.
+    from: You write hundreds of objects per second. The report finds no problem at 100 per second, and then raises the rate until the API server is overloaded.
     warning: No warning.
     remedy: "Not tested: combine changes, and keep counters in a database."
     remains: PostgreSQL takes several times the rate on the same cores.

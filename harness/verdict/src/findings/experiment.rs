@@ -369,7 +369,12 @@ impl<'a> Arms<'a> {
     }
 
     fn reduction(&self, without: &Observation<'_>, with: &Observation<'_>) -> Option<f64> {
-        let ratio = Ratio::of(&with.number(self.headline)?, &without.number(self.headline)?)?;
+        let mut before = without.number(self.headline)?;
+        // In a round without the problem, there was nothing to reduce.
+        for round in &mut before.rounds {
+            round.take_if(|number| number.value == Some(0.0));
+        }
+        let ratio = Ratio::of(&with.number(self.headline)?, &before)?;
         Some(1.0 - ratio.median)
     }
 }

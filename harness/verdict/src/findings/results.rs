@@ -2,7 +2,7 @@
 //! the cost model.
 
 use kab_evidence::folder::RunFolder;
-use kab_evidence::record::{RunRecord, VerdictRecord};
+use kab_evidence::record::{RoundOutcome, RunRecord, VerdictRecord};
 use kab_scenario::load_stored;
 use kab_scenario::model::{Claim, Headline};
 
@@ -134,6 +134,19 @@ impl RunResults {
     pub fn is_valid(&self, id: &str) -> bool {
         let cell = self.record.cells.iter().find(|cell| cell.id == id);
         self.record.validity.is_valid() && cell.is_some_and(|cell| cell.validity.is_valid())
+    }
+
+    /// Returns true if a round of a repeated run failed, has not run, or has measurements that are not valid.
+    pub fn lacks_a_round(&self) -> bool {
+        let mut outcomes = self.record.rounds.iter();
+        // Each round of a search tests other values, so its cells say nothing about the others.
+        if !self.thresholds.is_empty() {
+            return outcomes.any(|round| {
+                !matches!(round, RoundOutcome::AsExpected | RoundOutcome::Unexpected)
+            });
+        }
+        outcomes.any(|round| matches!(round, RoundOutcome::Failed | RoundOutcome::NoReport))
+            || self.cells.iter().flat_map(|cell| &cell.rounds).any(Option::is_none)
     }
 
     /// Returns the headline number of each valid cell that has one.

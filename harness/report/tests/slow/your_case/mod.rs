@@ -3,6 +3,9 @@
 mod form;
 mod properties;
 mod samples;
+mod sizes;
+
+use std::path::Path;
 
 use kab_verdict::cost::CostModel;
 use serde::Deserialize;
@@ -25,8 +28,12 @@ struct Answer {
 
 /// Enters each input, whose keys are the names of fields. Also returns the page's model.
 fn answers(inputs: &[Value]) -> (Vec<Answer>, CostModel) {
+    answers_of(&PAGES.join("published/index.html"), inputs)
+}
+
+fn answers_of(page: &Path, inputs: &[Value]) -> (Vec<Answer>, CostModel) {
     let probe = include_str!("answers.html").replace("INPUTS", &json!(inputs).to_string());
-    let (seen, console) = run_probe(&chromium(), &probe, &PAGES.join("published/index.html"));
+    let (seen, console) = run_probe(&chromium(), &probe, page);
     assert_eq!(console, Vec::<String>::new());
     seen
 }

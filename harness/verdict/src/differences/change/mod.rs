@@ -380,6 +380,12 @@ fn unmatched(
             notes.push(format!("A search of {} has no result in A or in B.", a.name));
         }
         for (name, here, there) in [("A", a, b), ("B", b, a)] {
+            if here.lacks_a_round() {
+                notes.push(format!(
+                    "In {}, a round of {name} failed, is not valid or has not run.",
+                    here.name
+                ));
+            }
             // A limit search has different cells in each run.
             for cell in here.cells.iter().filter(|_| here.thresholds.is_empty()) {
                 let of = format!("{} / {}", here.name, cell.cell);

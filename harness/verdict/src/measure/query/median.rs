@@ -1,6 +1,6 @@
 //! One number for the rounds of a repeated run.
 
-use super::number::{Number, Unit};
+use super::number::{Number, Unit, without_total};
 use crate::measure::measurements::CellMeasurements;
 use crate::values::value::{Nanos, Value};
 
@@ -28,12 +28,10 @@ impl Number {
             true => format!("{} runs", rounds.len()),
             false => format!("{} of {} runs", sorted.len(), rounds.len()),
         };
-        let range = match sorted.len() {
-            1 => format!("measured in {runs}"),
-            _ if sorted.iter().all(|number| number.text == lowest.text) => {
-                format!("the same in {runs}")
-            }
-            _ => format!("{} to {} in {runs}", lowest.text, highest.text),
+        let range = match [lowest, highest].map(|number| without_total(&number.text)) {
+            _ if sorted.len() == 1 => format!("measured in {runs}"),
+            [lowest, highest] if lowest == highest => format!("the same in {runs}"),
+            [lowest, highest] => format!("{lowest} to {highest} in {runs}"),
         };
         // Comparisons take the ends for a confidence interval, which the range of a few rounds is not.
         let intervals: Option<Vec<_>> = sorted.iter().map(|number| number.ends).collect();
@@ -59,7 +57,7 @@ fn between(lower: &Number, upper: &Number) -> Number {
     let value = lower.value.zip(upper.value).map(|(lower, upper)| f64::midpoint(lower, upper));
     let is_beyond_deadline = lower.is_beyond_deadline || upper.is_beyond_deadline;
     let text = match (lower.unit, value) {
-        _ if lower.text == upper.text => lower.text.clone(),
+        _ if without_total(&lower.text) == without_total(&upper.text) => lower.text.clone(),
         (Unit::Seconds, Some(seconds)) if !is_beyond_deadline => {
             Value::Duration(Nanos::from_seconds(seconds)).to_string()
         }

@@ -77,7 +77,7 @@ impl Number {
         if let Some(total) = headline.of.as_deref().and_then(value)
             && of.watch.as_ref().is_none_or(|watch| watch.unchecked_beside(path).is_none())
         {
-            let part = number.text.split(" of ").next().unwrap_or_default();
+            let part = without_total(&number.text);
             number.text = format!("{part} of {total}");
         }
         Some(number)
@@ -160,6 +160,11 @@ impl Number {
             None => self.text.clone(),
         }
     }
+}
+
+/// Shortens the text of a count from `12 of 30` to `12`.
+pub fn without_total(text: &str) -> &str {
+    text.split(" of ").next().unwrap_or_default()
 }
 
 /// Returns the text for a percentile of a load's response or service time that has reached the client's deadline.

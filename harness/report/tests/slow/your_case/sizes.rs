@@ -1,0 +1,46 @@
+//! Holds `suite:sizes` to the published calculator.
+
+use std::path::Path;
+
+use kab_scenario::suite::list_suite;
+use kab_test_needs::needs;
+use kab_verdict::cost::{CostModel, Shape};
+use serde_json::json;
+
+use super::{answers_of, settings};
+
+#[needs(chromium)]
+#[test]
+fn the_suite_runs_the_last_thousand_objects_that_get_a_yes() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap();
+    let suite = list_suite(root.join("scenarios/suites/sizes.yaml").to_str().unwrap()).unwrap();
+    let sets = |name: &str| &suite.iter().find(|run| run.name == name).unwrap().sets;
+    let model = CostModel::published();
+    for (name, shape) in
+        [("budgets-flat", "one short text"), ("budgets-orders", "order with 20 lines")]
+    {
+        let objects = sets(name).iter().find_map(|set| set.strip_prefix("objects="));
+        let objects: u64 = objects.unwrap().parse().unwrap();
+        let sample = model.objects.samples.iter().find(|sample| sample.name == shape).unwrap();
+        let Shape { bytes, fields, structure } = sample.shape;
+        let inputs = [objects, objects + 1_000].map(|objects| {
+            json!({
+                "objects": objects, "size": format!("{bytes} B"), "fields": fields, "writes": 5, "subscribers": 10, "queued": true,
+                "structure": format!("{}-{}-{}", structure.maps, structure.managed_keys, structure.managed_bytes),
+            })
+        });
+        let (answers, _) = answers_of(&root.join("reports/published/index.html"), &inputs);
+        assert!(
+            answers.iter().map(|answer| answer.verdict.starts_with("Yes")).eq([true, false]),
+            "{answers:#?}"
+        );
+
+        let mut advised = settings(&answers[0].command);
+        advised.retain(|set| !set.starts_with("before="));
+        assert!(
+            advised.len() > 5 && advised.iter().all(|set| sets(name).contains(set)),
+            "{advised:?}"
+        );
+        assert!(sets(&format!("{name}-tripled")).contains(&format!("objects={}", 3 * objects)));
+    }
+}

@@ -1,0 +1,21 @@
+# yaml-language-server: $schema=../../schemas/suite.schema.json
+# The sizes come from the calculator, and a test holds them to it. The suite takes an hour and a half, and is in no night.
+apiVersion: kab.dev/v1alpha1
+kind: Suite
+metadata:
+  name: sizes
+  summary: >-
+    Does an API server with 4 GB survive the most objects to which the calculator says "Yes", and three times as many?
+    Of the recommended design, these runs have only the priority level.
+spec:
+  withoutNeeds: true
+  set: [writes=5/s, watchers=10, memory=4000MB, quota=2048MiB, noPriorityLevel=false, after=2m]
+  parts:
+    - title: A flat record with one short text
+      run:
+        - { scenario: budgets, as: budgets-flat, repeat: 3, set: [objects=54000, size=134B, records=2, before=11m] }
+        - { scenario: budgets, as: budgets-flat-tripled, set: [objects=162000, size=134B, records=2, before=30s] }
+    - title: An order with 20 lines
+      run:
+        - { scenario: budgets, as: budgets-orders, repeat: 3, set: [objects=9000, size=1075B, records=47, before=11m] }
+        - { scenario: budgets, as: budgets-orders-tripled, set: [objects=27000, size=1075B, records=47, before=30s] }

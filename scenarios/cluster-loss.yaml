@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: cluster-loss
-  title: After the loss of a cluster, an ordinary restore loses exported data and repeats work
+  title: After the loss of a cluster, a restore with kubectl loses exported data and repeats work
   summary: If the cluster is lost, what does a restore into a new one bring back?
 spec:
   risk: cluster-loss
@@ -13,7 +13,9 @@ spec:
     all three kinds. kab then empties the control plane, so that its revisions start again, and restores the export. What is missing? kab
     sends the requests of `kubectl get` and `kubectl create` itself, and lists the payments 1 s after the orders, as in a larger export.
     The controller is kab's own, and handles each order without a status. PostgreSQL has the same records, and a query as its controller.
-    It and NATS return to snapshots of their volumes, which a managed cluster does not offer for etcd.
+    It and NATS return to snapshots of their volumes, which a managed cluster does not offer for etcd. So this compares two kinds of backup, and not two
+    databases; `restore-time-travel` tests a snapshot of etcd. The share of lost objects follows from the test's data, in which half have an owner.
+    Velero removes owner references, so it should keep these objects, but we did not test it.
   evidence:
     - says: A rebuilt cluster still had its disks, but had lost the records of LINSTOR
       url: https://github.com/piraeusdatastore/piraeus-operator/issues/660
@@ -48,7 +50,7 @@ spec:
     shows: The cluster is lost while clients write. Its backup, with 100 shipped orders and their items, goes into an empty one.
     note: In each setup, the writes since the backup are lost.
     setups:
-      - { label: Ordinary export and restore }
+      - { label: Export and restore with kubectl }
       - { label: Careful procedure, in: careful-restore }
       - { label: "PostgreSQL and NATS, from snapshots", in: conventional }
     steps:

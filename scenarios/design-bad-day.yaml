@@ -15,6 +15,7 @@ spec:
   headline: { what: creates and updates that did not succeed, value: write.ops.scheduled - write.ops.ok, of: write.ops.scheduled, better: lower }
   picture:
     shows: The API server restarts under the load of the recommended design.
+    setups: [{ label: Recovery, says: "the watchers were current again after {write.watched.recovery.took}" }]
     timeline:
       during: [write]
       shade: [{ label: restart, steps: [down, back] }]
@@ -22,7 +23,7 @@ spec:
         - { label: Memory of the API server, level: apiServerMemory }
         - { label: Creates and updates, requests: [write] }
         - { label: "Their response time, with retries", latency: [write], limit: 1s }
-        - { label: Lease renewals, requests: [renewed] }
+        - { label: "Lease renewals, sent for two minutes", requests: [renewed] }
         - { label: Watchers that are current, watches: [listen] }
   tier: nightly
   systems: [bare]

@@ -14,15 +14,18 @@ spec:
     difference is the cost of the quota. Updates do not pass through the quota.
   headline: { what: "creates that needed a retry at 50/s, with the quota", value: quota50.retried, of: quota50.ops.scheduled }
   picture:
-    shows: The same creates on the same five servers, first without the quota and then with it.
+    shows: Clients create orders through two API servers, and retry if the servers conflict over the quota.
     setups: [{ label: Result }]
     steps:
-      - { label: CPU time per create at 25/s, value: free25.cost.cpuPerOp }
-      - { label: CPU time per create at 50/s, value: free50.cost.cpuPerOp }
-      - { label: The quota is applied }
-      - { label: CPU time per create at 25/s, value: quota25.cost.cpuPerOp }
-      - { label: CPU time per create at 50/s, value: quota50.cost.cpuPerOp }
-      - { label: Creates that needed a retry, value: quota25.retried + quota50.retried, harm: above 0 }
+      - { label: Without the quota }
+      - { label: "Creates that needed a retry, at 25/s", value: free25.retried, harm: above 0 }
+      - { label: The same at 50/s, value: free50.retried, harm: above 0 }
+      - { label: With the quota }
+      - { label: "Creates that needed a retry, at 25/s", value: quota25.retried, harm: above 0 }
+      - { label: The same at 50/s, value: quota50.retried, harm: above 0 }
+      - { label: CPU time for each create at 50/s }
+      - { label: Without the quota, value: free50.cost.cpuPerOp }
+      - { label: With the quota, value: quota50.cost.cpuPerOp }
   tier: nightly
   systems: [bare]
   cluster:

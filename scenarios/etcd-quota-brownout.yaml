@@ -48,7 +48,7 @@ spec:
     The cluster stores no Leases in the application's PostgreSQL database. The scenario `full-disk`
     tests what happens to the application when that database is full.
   picture:
-    shows: An application fills etcd, and an administrator recovers it. Meanwhile, kab renews a Lease as each node does.
+    shows: An application fills etcd, and an administrator recovers it. All the time, kab renews a Lease as each node does.
     note: kab lowered etcd's quota, which is 2 GiB by default. The headline counts only the ten renewals before the recovery; the row counts all.
     timeline:
       during: [first, afterDisarm]

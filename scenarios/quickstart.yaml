@@ -10,6 +10,19 @@ spec:
     The cluster has no faults, and by default gets 40 creates/s. Is every acknowledged write stored? Does the
     subscriber receive it exactly once? Do 90 % of the writes take at most 1 s?
     This short run tests only the p90, so it does not show that Kubernetes' objective for the p99 is met.
+  picture:
+    shows: Clients create objects at a steady rate. kab looks for each one in the database, and at a subscriber.
+    setups:
+      - { label: Original design, in: naive }
+      - { label: Hardened, in: hardened }
+      - { label: Hardened with policies, in: hardenedPolicy }
+      - { label: PostgreSQL and NATS, in: conventional }
+    steps:
+      - { label: Acknowledged writes, value: write.ops.ok }
+      - { label: Missing in the database, value: write.stored.missing, harm: above 0 }
+      - { label: Not delivered by the end, value: write.delivery.lost, harm: above 0 }
+      - { label: Delivered twice, value: write.delivery.duplicated, harm: above 0 }
+      - { label: "Response time, p90", value: write.response.p90 }
   tier: quick
   systems: [naive]
 

@@ -19,7 +19,6 @@ spec:
   mitigation: Use a faster disk, and limit the size of objects. If you cannot, give the application's writes a priority level with few seats.
   impact: outage
   affects: { when: many clients write large objects to an etcd with a slow disk }
-  headline: { what: "median time of a Lease renewal beside 160 writers", value: probe.response.p50 }
   noBaseline: Writes to PostgreSQL do not wait in the same queue as the cluster's Leases.
   remedies:
     - name: write-level
@@ -29,14 +28,13 @@ spec:
       overhead: { what: updates of the 160 clients that succeeded, value: many.ops.ok + many2.ops.ok + many3.ops.ok + many4.ops.ok }
       expect: refuted
   picture:
-    shows: 160 clients update objects of 500 kB on a disk with 120 IOPS and 25 MB/s.
-    note: kab renews other Leases, as an administrator. The controller manager gives each of its own attempts 5 s.
-    setups: [{ label: Default priority levels }, { label: With a level for writes, in: write-level }]
+    shows: 160 clients update ConfigMaps of 500 kB on a disk with 120 IOPS and 25 MB/s.
+    note: The dots are renewals of other Leases, which kab sends as an administrator. The controller manager exits if it cannot renew its own for 10 s.
+    setups: [{ label: Default priority levels, says: "{verdict}" }, { label: With a level for writes, in: write-level, says: "{verdict}" }]
     timeline:
       during: [many, many4]
       rows:
-        - { label: Time of a Lease renewal, latency: [probe], limit: 5s }
-        - { label: Updates, requests: [many, many2, many3, many4] }
+        - { label: Time of a Lease renewal, latency: [probe] }
   tier: nightly
   systems: [bare]
   cluster:

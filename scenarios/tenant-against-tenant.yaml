@@ -29,11 +29,11 @@ spec:
     value: crowded.response.mean
   picture:
     shows: Each dot is a request of the quiet tenant, before and during another tenant's flood of LISTs.
-    note: The sign ✗ means that the flood adds more than 25 ms to the median.
+    note: The sign ✗ means that the flood adds more than 25 ms to the median. With ↓, it still does, but the remedy at least halves the mean.
     setups:
-      - { label: Kubernetes, says: "the median rises from {alone.response.p50} to {crowded.response.p50}" }
-      - { label: With a small priority level for LISTs, in: small-priority-level, says: "from {alone.response.p50} to {crowded.response.p50}" }
-      - { label: PostgreSQL, in: conventional, says: "from {alone.response.p50} to {crowded.response.p50}" }
+      - { label: Kubernetes, says: "the mean goes from {alone.response.mean} to {crowded.response.mean}" }
+      - { label: With a small priority level for LISTs, in: small-priority-level, says: "from {alone.response.mean} to {crowded.response.mean}" }
+      - { label: PostgreSQL, in: conventional, says: "from {alone.response.mean} to {crowded.response.mean}" }
     timeline:
       during: [alone, crowded]
       shade: [{ label: the other tenant lists, steps: [flood, floodRows] }]

@@ -13,6 +13,7 @@ spec:
     A faulty client updates 10 orders of the recommended design, of 4 kB each, up to 130 times a second, for 95 s. kab shortens the interval
     of compactions from five minutes to 30 s, and lowers etcd's quota from 2 GiB to 8 MiB. Does etcd fill, although the
     design's size limits are in force? What prevents that, and can another tenant still write? etcd runs without fsync.
+    This loop is too slow to fill a default etcd. That takes about 3.6 MB/s, or 150 updates per second of the largest order that the design allows.
   evidence:
     - says: Frequent changes of sizes in a status create millions of revisions
       url: https://github.com/longhorn/longhorn/issues/8076
@@ -49,7 +50,7 @@ spec:
       overhead: { what: updates that were stored, value: update.ops.ok }
   picture:
     shows: A client updates 10 orders in a loop. etcd is compacted every 30 s.
-    note: kab lowered etcd's quota, which is 2 GiB by default.
+    note: kab lowered etcd's quota, which is 2 GiB by default. A default etcd would need a much faster loop.
     setups:
       - { label: Without a limit }
       - { label: With a budget in a webhook, in: write-budget }

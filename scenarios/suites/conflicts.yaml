@@ -13,6 +13,7 @@ spec:
         - { scenario: old-client-erases }
         - { scenario: uniqueness-race }
         - { scenario: no-transactions }
+        - { scenario: references }
         - { scenario: finalizer-race }
         - { scenario: consistency }
         - { scenario: generate-name-collision }

@@ -17,6 +17,7 @@ spec:
         - { scenario: write-amplification }
         - { scenario: revision-growth }
         - { scenario: update-rate-limit }
+        - { scenario: retention }
         - { scenario: defrag-stall }
         - { scenario: crd-count-cost }
         - { scenario: entity-count-cost }

@@ -12,6 +12,7 @@ spec:
         - { scenario: indirect-access }
         - { scenario: confused-controller }
         - { scenario: rbac-leak }
+        - { scenario: end-users }
         - { scenario: cluster-admin-operator }
         - { scenario: revocation-latency }
         - { scenario: data-exposure }

@@ -5,7 +5,7 @@
 //! |---|---|
 //! | random choices (`random/`) | [`draw`], [`weighted`], [`zipf`] |
 //! | when to send (`timing/`) | [`schedule`] (open loop), [`closed`], [`arrivals`] |
-//! | what to send (`operation/`) | [`workload`], [`keys`], [`payload`], combined in [`work`] |
+//! | what to send (`operation/`) | [`workload`], [`keys`], [`rolling`], [`payload`], combined in [`work`] |
 //! | how to encode it | [`dialect`] |
 //! | sending | [`spec`], [`generator`], `engine`, [`live`], [`summary`] |
 //! | receiving notifications | [`subscriber`] |
@@ -27,7 +27,7 @@ pub mod summary;
 mod timing;
 pub mod workers;
 
-pub use operation::{keys, payload, work, workload};
+pub use operation::{keys, payload, rolling, work, workload};
 pub use random::{draw, weighted, zipf};
 pub use timing::{arrivals, closed, schedule};
 

@@ -13,7 +13,7 @@ use kab_report::plot::timeline::{Count, Panel, Readings};
 use kab_verdict::tone::Tone;
 use sha2::{Digest, Sha256};
 
-use crate::support::{CELL, PLAIN, Synthetic, at, servers, write_lines};
+use crate::support::{CELL, PLAIN, Parts, Synthetic, at, servers, write_lines};
 
 const SECOND: u64 = 1_000_000_000;
 
@@ -48,10 +48,7 @@ fn rendered_with(
     }
     let size = |second| servers::sample(second, "kube-apiserver", "resident_bytes", 1e8);
     run.series = [1.0, 1.5, 2.0, 9.0, 9.5].map(size).into();
-    run.add_scenario();
-    run.scenario = run.scenario.replace("  steps:", &format!("{picture}\n  steps:"));
-    run.record.scenario.sha256 =
-        Sha256::digest(&run.scenario).iter().map(|byte| format!("{byte:02x}")).collect();
+    add_picture(&mut run, picture);
     let dir = tempfile::tempdir().unwrap();
     let folder = run.save(dir.path());
     write_lines(
@@ -59,6 +56,13 @@ fn rendered_with(
         &[attempt(4, 200), attempt(5, status), attempt(6, 200)],
     );
     (kab_report::render(&folder, kab_verdict::evaluate(&folder).unwrap()).unwrap(), dir)
+}
+
+fn add_picture(run: &mut Synthetic, picture: &str) {
+    run.add_scenario();
+    run.scenario = run.scenario.replace("  steps:", &format!("{picture}\n  steps:"));
+    run.record.scenario.sha256 =
+        Sha256::digest(&run.scenario).iter().map(|byte| format!("{byte:02x}")).collect();
 }
 
 fn attempt(second: u64, status: u16) -> AttemptRecord {
@@ -101,6 +105,24 @@ fn marks_and_shades_count_from_the_start_of_the_panel() {
     let marks: Vec<_> = marks.iter().map(|mark| (mark.at, mark.is_harm)).collect();
     assert_eq!(marks, [(0.0, false), (1.0, true), (2.0, false)]);
     assert_eq!((panel.length, &panel.periods[0].times[..]), (3.0, &[(1.0, 1.25)][..]));
+}
+
+#[test]
+fn the_p99_has_a_point_for_each_interval_with_enough_requests() {
+    let mut run = Synthetic::new(0);
+    // Intervals of 100 ms, of which the second has a few slow writes, and the third too few writes.
+    for n in 0..410 {
+        let parts = if (200..210).contains(&n) { Parts { store: 900_000, ..PLAIN } } else { PLAIN };
+        run.write_at(n * 500, parts, Outcome::Ok);
+    }
+    run.schedule(410);
+    add_picture(&mut run, "  picture: { shows: s, timeline: { rows: [{ p99: [write] }] } }");
+    let dir = tempfile::tempdir().unwrap();
+    let evaluation = kab_verdict::evaluate(&run.save(dir.path())).unwrap();
+    let Form::Timeline(timeline) = Picture::of(&evaluation).unwrap().form else { panic!() };
+    let Readings::Level { lines, .. } = &timeline.panels[0].rows[0].readings else { panic!() };
+    let are_slow: Vec<_> = lines.iter().flatten().map(|(_, p99)| *p99 > 0.9).collect();
+    assert_eq!(are_slow, [false, true]);
 }
 
 #[test]

@@ -32,6 +32,7 @@ fn every_risk_has_its_evidence_its_arms_and_a_control() {
         "quick",
         "large-machine",
         "sizes",
+        "long-run",
     ]
     .map(|name| {
         load_suite(name, &[], &[]).unwrap_or_else(|errors| {

@@ -16,7 +16,7 @@ use std::process::{Command, ExitCode, ExitStatus, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
-const DURATION_HINT: &str = "the first time takes 8 to 21 minutes on two cores";
+const DURATION_HINT: &str = "the first time can take half an hour on two cores";
 
 /// Lets rustc's allocator, jemalloc, use huge pages, which saves CPU time and does not change the compiled code.
 const HUGE_PAGES: &str = "thp:always,metadata_thp:always";

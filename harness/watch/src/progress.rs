@@ -29,6 +29,7 @@ pub struct Progress {
     events: AtomicU64,
     /// The revision of each operation that any watcher has seen.
     ops: Mutex<HashMap<OpId, Revision>>,
+    ignores_ops: AtomicBool,
     changed: Notify,
 }
 
@@ -44,6 +45,7 @@ impl Progress {
             silent: AtomicUsize::new(0),
             events: AtomicU64::new(0),
             ops: Mutex::default(),
+            ignores_ops: AtomicBool::new(false),
             changed: Notify::new(),
         }
     }
@@ -83,7 +85,14 @@ impl Progress {
 
     /// Records the revision at which `op` first appeared.
     pub(crate) fn seen(&self, op: OpId, rv: Revision) {
-        self.ops.lock().unwrap_or_else(PoisonError::into_inner).entry(op).or_insert(rv);
+        if !self.ignores_ops.load(Relaxed) {
+            self.ops.lock().unwrap_or_else(PoisonError::into_inner).entry(op).or_insert(rv);
+        }
+    }
+
+    /// Saves memory in a long run. [`Self::await_delivered`] then counts all later operations as missing.
+    pub fn ignore_operations(&self) {
+        self.ignores_ops.store(true, Relaxed);
     }
 
     /// Wakes all waiting steps. Call it after each batch of updates.

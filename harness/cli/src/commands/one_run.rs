@@ -89,11 +89,14 @@ pub fn record_exit(name: &str, outcome: Result<Exit, Failure>, exits: &mut Vec<E
     exit != Exit::Interrupted
 }
 
+/// For a repeated run, this must be true of each round that has started.
 pub fn failed_before_steps(run: &Path) -> bool {
-    RunFolder::open(run).and_then(|run| run.read_record()).is_ok_and(|record| {
+    let rounds = kab_report::past::started("", run).unwrap_or_default();
+    let has_failed = |record: RunRecord| {
         matches!(record.state, RunState::Failed { .. })
             && record.cells.iter().all(|cell| cell.steps.is_empty())
-    })
+    };
+    !rounds.is_empty() && rounds.iter().all(|(_, round)| round.read_record().is_ok_and(has_failed))
 }
 
 /// Runs `plan`, and writes evidence and report to `out`.

@@ -23,3 +23,26 @@ fn an_own_crd_keeps_its_status_its_counter_and_its_restored_objects() {
     let verdicts: Vec<_> = record.verdicts.iter().map(|found| found.verdict).collect();
     assert_eq!(verdicts, [Verdict::Confirmed; 4], "{}", output.stderr);
 }
+
+const ROLLING: &str = "harness/cli/tests/with_servers/rolling.yaml";
+
+#[test]
+fn loads_replace_their_objects_and_requests_send_their_fields() {
+    let sandbox = Sandbox::new();
+    let output = sandbox.repeat_if_late(|| sandbox.run(&[ROLLING], &[]).wait());
+    let record = sandbox.completed_record(&output);
+    let verdicts: Vec<_> = record.verdicts.iter().map(|found| found.verdict).collect();
+    assert_eq!(verdicts, [Verdict::Confirmed; 2], "{}", output.stderr);
+}
+
+#[test]
+fn a_field_that_an_item_lacks_stops_the_run() {
+    let sandbox = Sandbox::new();
+    let set = "steps.old.request.path=/{item:spec.colour}";
+    let output = sandbox.run(&[ROLLING, "--set", set], &[]).wait();
+    assert!(
+        output.stderr.contains("has no text, number or boolean at spec.colour"),
+        "{}",
+        output.stderr
+    );
+}

@@ -121,6 +121,8 @@ impl<'a> Engine<'a> {
             self.retry_due();
             self.flush();
             self.expire();
+            // A client of a closed loop whose request has just failed has no socket that would end the wait.
+            self.prepare_next();
             if self.next.is_none() && self.flights.count() == 0 && self.arrivals.is_finished() {
                 break;
             }

@@ -88,7 +88,11 @@ impl Keys {
 
     /// Returns the target of operation `index`, as the entity's index in the step that created it.
     pub fn entity(&self, index: u64) -> u64 {
-        let rank = self.rank(index);
+        self.at_rank(self.rank(index))
+    }
+
+    /// Returns the entity before which `rank` others remain.
+    pub(crate) fn at_rank(&self, rank: u64) -> u64 {
         // Below the deleted entity at position `p`, there are `entity - p` others.
         let (mut low, mut high) = (0, self.deleted.len());
         while low < high {
@@ -103,7 +107,7 @@ impl Keys {
     }
 
     /// Returns the position of the target among the entities that remain.
-    fn rank(&self, index: u64) -> u64 {
+    pub(crate) fn rank(&self, index: u64) -> u64 {
         let all = self.entities.get();
         match &self.sampler {
             Sampler::Sequential => index % all,

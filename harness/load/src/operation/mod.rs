@@ -2,5 +2,6 @@
 
 pub mod keys;
 pub mod payload;
+pub mod rolling;
 pub mod work;
 pub mod workload;

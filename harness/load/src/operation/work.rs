@@ -63,7 +63,7 @@ impl Work {
     }
 
     fn key_of(&self, action: Action, index: u64) -> Option<String> {
-        match (action, action.entity()) {
+        match (action, action.entity().or_else(|| self.mix.added(index))) {
             (Action::List, _) => None,
             (_, Some(entity)) => Some(self.existing.as_ref().unwrap_or(&self.todos).code(entity)),
             _ => Some(self.todos.code(index)),

@@ -8,6 +8,7 @@ use kab_evidence::oplog::OpKind;
 
 use crate::draw::Draws;
 use crate::keys::Keys;
+use crate::rolling::{Rolling, Turn};
 use crate::weighted::{NoWeight, Weighted};
 
 /// The kind of an operation, with its target: the entity's index in the step that created it.
@@ -73,6 +74,7 @@ enum Choice {
 pub struct Mix {
     choices: Weighted<Choice>,
     keys: Option<Keys>,
+    rolling: Option<Rolling>,
     draws: Draws,
 }
 
@@ -80,7 +82,7 @@ impl Mix {
     /// A mix of only creates.
     pub fn creates() -> Self {
         let choices = Weighted::only(Choice::Fresh(Fresh::Create));
-        Self { choices, keys: None, draws: Draws::new(0, "") }
+        Self { choices, keys: None, rolling: None, draws: Draws::new(0, "") }
     }
 
     /// A mix of creates and lists, from (kind, weight) pairs.
@@ -89,7 +91,7 @@ impl Mix {
         draws: Draws,
     ) -> Result<Self, NoWeight> {
         let choices = kinds.into_iter().map(|(kind, weight)| (Choice::Fresh(kind), weight));
-        Ok(Self { choices: Weighted::new(choices)?, keys: None, draws })
+        Ok(Self { choices: Weighted::new(choices)?, keys: None, rolling: None, draws })
     }
 
     /// A mix of any kinds, from (kind, weight) pairs. `keys` chooses the target entities.
@@ -102,12 +104,51 @@ impl Mix {
         let fresh = fresh.into_iter().map(|(kind, weight)| (Choice::Fresh(kind), weight));
         let existing = existing.into_iter().map(|(kind, weight)| (Choice::Existing(kind), weight));
         let choices = Weighted::new(fresh.chain(existing))?;
-        Ok(Self { choices, keys: Some(keys), draws })
+        Ok(Self { choices, keys: Some(keys), rolling: None, draws })
+    }
+
+    /// A mix whose creates and deletes follow `rolling`. `keys` has only its active objects, and the
+    /// pairs have the other kinds.
+    pub fn rolling(
+        rolling: Rolling,
+        keys: Keys,
+        fresh: impl IntoIterator<Item = (Fresh, u32)>,
+        existing: impl IntoIterator<Item = (Existing, u32)>,
+        draws: Draws,
+    ) -> Result<Self, NoWeight> {
+        let others = match rolling.others {
+            0 => Self { keys: Some(keys), ..Self::creates() },
+            _ => Self::over(keys, fresh, existing, draws)?,
+        };
+        Ok(Self { rolling: Some(rolling), ..others })
+    }
+
+    /// Returns the entity that operation `index` adds to the existing ones, if the mix is rolling.
+    pub fn added(&self, index: u64) -> Option<u64> {
+        match self.rolling?.turn(index) {
+            Turn::Create(rank) => Some(self.at_rank(rank)),
+            _ => None,
+        }
+    }
+
+    /// Returns how many entities the first `operations` add to the existing ones.
+    pub fn added_in(&self, operations: u64) -> u64 {
+        self.rolling.map_or(0, |rolling| rolling.creates_in(operations))
+    }
+
+    fn at_rank(&self, rank: u64) -> u64 {
+        self.keys.as_ref().map_or(rank, |keys| keys.at_rank(rank))
     }
 
     /// Returns the action of operation `index`.
     pub fn action(&self, index: u64) -> Action {
-        let entity = || self.keys.as_ref().map_or(0, |keys| keys.entity(index));
+        let first = match self.rolling.map(|rolling| rolling.turn(index)) {
+            Some(Turn::Create(_)) => return Action::Create,
+            Some(Turn::Delete(rank)) => return Action::Delete(self.at_rank(rank)),
+            Some(Turn::Other(first)) => first,
+            None => 0,
+        };
+        let entity = || self.at_rank(first + self.keys.as_ref().map_or(0, |keys| keys.rank(index)));
         match self.choices.pick(&mut self.draws.at(index)) {
             Choice::Fresh(Fresh::Create) => Action::Create,
             Choice::Fresh(Fresh::List) => Action::List,

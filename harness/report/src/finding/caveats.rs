@@ -37,32 +37,21 @@ pub fn certainty(risk: &Risk, record: &RunRecord) -> Vec<String> {
         ));
         return sentences;
     }
-    sentences.push(match (risk.controls, risk.controls_held) {
-        (all, held) if held < all => "A control check FAILED.".to_owned(),
-        _ if !risk.controls_skipped.is_empty() => format!(
+    if risk.controls_held < risk.controls {
+        sentences.push("A control check FAILED.".to_owned());
+    } else if !risk.controls_skipped.is_empty() {
+        sentences.push(format!(
             "A server ran out of memory before kab could evaluate these control checks: {}.",
             risk.controls_skipped.join(", ")
-        ),
-        (0, _) => "The scenario has no control check.".to_owned(),
-        _ => "All control checks passed.".to_owned(),
-    });
-    match &risk.one_outcome {
-        _ if risk.both_outcomes => {
-            sentences.push(
-                "The test tells setups apart: another one gave the opposite result.".to_owned(),
-            );
-        }
-        Some(reason) => {
-            let outcome = match risk.has_other_problem() {
-                true => "The first claim never had another result.",
-                false => "No setup gave the opposite result.",
-            };
-            sentences.push(format!("{outcome} {}", reason.replace('`', "")));
-        }
-        None => {}
+        ));
+    } else if risk.controls == 0 {
+        sentences.push("The scenario has no control check.".to_owned());
+    }
+    if !risk.both_outcomes {
+        sentences.extend(risk.one_outcome.iter().map(|reason| reason.replace('`', "")));
     }
     sentences.push(match record.rounds.len() {
-        0 => "Measured once: another run may give other numbers.".to_owned(),
+        0 => "Measured once.".to_owned(),
         rounds if risk.rounds_disagree => {
             format!("Some verdicts differ between the {rounds} runs.")
         }

@@ -8,9 +8,9 @@ use crate::display::labels::cell_name;
 use crate::ordered;
 
 pub fn reservations(evaluation: &Evaluation) -> impl Iterator<Item = String> {
-    [why_not_as_expected(&evaluation.record), other_work(evaluation), unchecked_events(evaluation)]
-        .into_iter()
-        .flatten()
+    let why = why_not_as_expected(&evaluation.record);
+    let busy = other_work(evaluation, why.as_deref());
+    [why, busy, unchecked_events(evaluation)].into_iter().flatten()
 }
 
 /// The same for a complete round of a repeated run. Its undecided claims are only named, so that rounds can share a line.
@@ -25,7 +25,9 @@ pub fn of_round(round: &Evaluation) -> impl Iterator<Item = String> {
             (!claims.is_empty()).then(|| format!("kab could not decide {}.", claims.join(", ")))
         }
     };
-    [surprise(record), gap, other_work(round), unchecked_events(round)].into_iter().flatten()
+    let surprise = surprise(record);
+    let busy = other_work(round, surprise.as_deref());
+    [surprise, gap, busy, unchecked_events(round)].into_iter().flatten()
 }
 
 fn surprise(record: &RunRecord) -> Option<String> {
@@ -89,7 +91,7 @@ fn name(verdict: &VerdictRecord, record: &RunRecord) -> String {
 }
 
 /// Names a busy machine if a claim failed on it, or was not decided. A problem that the scenario expects needs no such cause.
-fn other_work(evaluation: &Evaluation) -> Option<String> {
+fn other_work(evaluation: &Evaluation, printed: Option<&str>) -> Option<String> {
     let record = &evaluation.record;
     let has_failed = |verdict: &&VerdictRecord| {
         let claim = evaluation.claims.iter().find(|claim| claim.id == verdict.claim);
@@ -105,7 +107,7 @@ fn other_work(evaluation: &Evaluation) -> Option<String> {
         .iter()
         .filter(has_failed)
         .find_map(|verdict| busy_machine(record, &verdict.cell))?;
-    let is_said = why_not_as_expected(record).is_some_and(|why| why.contains(&busy));
+    let is_said = printed.is_some_and(|why| why.contains(&busy));
     (!is_said).then_some(busy)
 }
 

@@ -7,11 +7,11 @@ mod readings;
 mod steps;
 mod timeline;
 
-use kab_evidence::record::CellRecord;
+use kab_evidence::record::{CellRecord, Verdict};
 use kab_scenario::measure::is_arithmetic;
-use kab_scenario::model::picture::{HEADLINE, Picture as Choice, Setup};
+use kab_scenario::model::picture::{HEADLINE, Picture as Choice, Setup, VERDICT};
 use kab_scenario::model::{Claim, System, remedy_of};
-use kab_verdict::experiment::Arm;
+use kab_verdict::experiment::{Arm, Effect};
 use kab_verdict::number::Number;
 use kab_verdict::tone::Tone;
 use kab_verdict::{CellMeasurements, Evaluation};
@@ -71,10 +71,23 @@ impl Shown<'_> {
         finding_in(evaluation, self.record)
     }
 
+    /// Returns true for a remedy that leaves the problem, but makes it as much smaller as it promises.
+    fn is_reduced(&self, evaluation: &Evaluation) -> bool {
+        let experiment = evaluation.risk.as_ref().and_then(|risk| risk.experiment.as_ref());
+        experiment.iter().flat_map(|experiment| &experiment.remedies).any(|remedy| {
+            remedy_of(&self.record.axes) == Some(&remedy.name) && remedy.effect == Effect::Reduces
+        })
+    }
+
     /// Returns the `says` of its setup with the numbers, or nothing if one is missing.
     fn says(&self, evaluation: &Evaluation) -> String {
         let measured = |path: &str| match path {
             HEADLINE => self.finding(evaluation)?.1.map(rough),
+            VERDICT => match first_verdict(evaluation, self.record)? {
+                (claim, Verdict::Confirmed) => Some(claim.statement.clone()),
+                (claim, Verdict::Refuted) => claim.otherwise.clone(),
+                (_, Verdict::Inconclusive) => None,
+            },
             _ => {
                 Number::at(path, self.measured).filter(|_| !is_arithmetic(path)).as_ref().map(rough)
             }
@@ -188,10 +201,18 @@ fn cells_of<'a>(
 
 /// Returns whether the first claim about `cell` found the problem.
 fn tone_of(evaluation: &Evaluation, cell: &CellRecord) -> Tone {
-    let tone = |claim: &Claim| {
+    first_verdict(evaluation, cell)
+        .map(|(claim, verdict)| Tone::of(claim, verdict))
+        .unwrap_or_default()
+}
+
+fn first_verdict<'e>(
+    evaluation: &'e Evaluation,
+    cell: &CellRecord,
+) -> Option<(&'e Claim, Verdict)> {
+    evaluation.claims.iter().filter(|claim| !claim.control).find_map(|claim| {
         let mut verdicts = evaluation.record.verdicts.iter();
-        let verdict = verdicts.find(|found| found.cell == cell.id && found.claim == claim.id)?;
-        Some(Tone::of(claim, verdict.verdict))
-    };
-    evaluation.claims.iter().filter(|claim| !claim.control).find_map(tone).unwrap_or_default()
+        let found = verdicts.find(|found| found.cell == cell.id && found.claim == claim.id)?;
+        Some((claim, found.verdict))
+    })
 }

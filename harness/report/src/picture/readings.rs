@@ -76,6 +76,7 @@ pub(super) fn readings(
         _ if !row.watches.is_empty() => watches(&groups(&row.watches, shown), window),
         _ if !row.lists.is_empty() => lists(&groups(&row.lists, shown), window),
         _ if !row.latency.is_empty() => latency(row, shown, window),
+        _ if !row.p99.is_empty() => p99(row, shown, window),
         _ => requests(row, shown, window),
     }
 }
@@ -206,6 +207,28 @@ fn latency(row: &TimelineRow, shown: &Shown<'_>, window: Window) -> Option<Readi
     counts.retain(|count| count.harmed + count.unknown + count.dropped > 0);
     let limit = row.limit.map(objective);
     (!marks.is_empty()).then_some(Readings::Latency { marks, counts, totals, limit })
+}
+
+fn p99(row: &TimelineRow, shown: &Shown<'_>, window: Window) -> Option<Readings> {
+    let intervals = loads(&row.p99, shown, window).flat_map(|(start, timeline)| {
+        let middle = start + timeline.outcome_width.seconds() / 2.0;
+        timeline.outcomes.iter().map(move |interval| {
+            let at = middle + interval.at.seconds();
+            window.contains(at).then_some((at, interval.p99?.seconds()))
+        })
+    });
+    let intervals: Vec<_> = intervals.collect();
+    // An interval without a percentile is a gap, and a parallel load starts a line of its own.
+    let parts = intervals.chunk_by(|a, b| a.zip(*b).is_some_and(|(a, b)| a.0 < b.0));
+    let lines = parts.map(|part| Vec::from_iter(part.iter().flatten().copied()));
+    let lines: Vec<_> = lines.filter(|line| !line.is_empty()).collect();
+    let limit = row.limit.map(objective);
+    (!lines.is_empty()).then_some(Readings::Level {
+        unit: Unit::Seconds,
+        lines,
+        is_stepped: false,
+        limit,
+    })
 }
 
 /// For the points of earlier versions: the outcome of most requests around the time `at`, unless that is a success.

@@ -41,6 +41,10 @@ pub(super) fn of(
                     false => rough(number),
                 };
             }
+            if one.is_reduced(evaluation) {
+                panel.tone = None;
+                panel.result = format!("↓ a smaller problem: {}", panel.result);
+            }
         }
         panels.push(panel);
     }

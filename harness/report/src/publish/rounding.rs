@@ -27,6 +27,9 @@ fn round_timeline(timeline: &mut Timeline) {
         (point.p50, point.max) = (round_latency(point.p50), round_latency(point.max));
         point.p99 = point.p99.map(round_latency);
     }
+    for bucket in &mut timeline.outcomes {
+        bucket.p99 = bucket.p99.map(round_latency);
+    }
     let Timeline { response_curve, service_curve, lag_curve, .. } = timeline;
     for point in [response_curve, service_curve, lag_curve].into_iter().flatten() {
         point.value = round_latency(point.value);

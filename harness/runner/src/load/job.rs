@@ -147,7 +147,8 @@ impl Job {
         let write = |&op: &OpId| {
             let index = op.number().wrapping_sub(self.first_sequence);
             let tenant = self.load.traffic.namespaces.map(|tenants| {
-                tenant::of_number(mix.action(index).entity().unwrap_or(index), tenants)
+                let entity = mix.action(index).entity().or_else(|| mix.added(index));
+                tenant::of_number(entity.unwrap_or(index), tenants)
             });
             Write { op, tenant }
         };
@@ -164,7 +165,7 @@ impl Job {
         Ok(ops.iter().filter_map(deleted).collect())
     }
 
-    fn mix(&self) -> Result<Mix, InvalidLoad> {
+    pub fn mix(&self) -> Result<Mix, InvalidLoad> {
         let existing = self.existing.as_ref().map_or(0, |existing| existing.count);
         let deleted = self.existing.as_ref().map_or(&[][..], |existing| &existing.deleted);
         mix(&self.step, self.seed, &self.load.traffic, existing, deleted)

@@ -13,6 +13,7 @@ use kab_load::closed::{Closed, ThinkTime, Until};
 use kab_load::draw::Draws;
 use kab_load::keys::{Keys, KeysError, Popularity};
 use kab_load::payload::{BadStepName, Sizes, SizesError, Text};
+use kab_load::rolling::Rolling;
 use kab_load::schedule::{Between, Schedule, ScheduleError, Series, SeriesError};
 use kab_load::weighted::{NoWeight, Weighted};
 use kab_load::workload::{Deadlines, Existing, Fresh, Identities, Mix};
@@ -145,8 +146,23 @@ pub fn mix(
     let Some(wanted) = &traffic.keys else { return Ok(Mix::fresh(fresh, choice)?) };
     let entities = NonZeroU64::new(entities.saturating_sub(deleted.len() as u64))
         .ok_or(InvalidLoad::Zero { what: "the number of objects in `keys`" })?;
-    let keys = Keys::new(entities, popularity(wanted.pick)?, draws(name, seed, "keys"))?;
-    Ok(Mix::over(keys.without(deleted.to_vec()), fresh, existing, choice)?)
+    let keys = |count| -> Result<Keys, InvalidLoad> {
+        let keys = Keys::new(count, popularity(wanted.pick)?, draws(name, seed, "keys"))?;
+        Ok(keys.without(deleted.to_vec()))
+    };
+    if !wanted.rolling {
+        return Ok(Mix::over(keys(entities)?, fresh, existing, choice)?);
+    }
+    let weight = |kind: OpKind| u64::from(traffic.mix.get(&kind).copied().unwrap_or(0));
+    let rolling = Rolling {
+        objects: entities,
+        creates: weight(OpKind::Create),
+        deletes: weight(OpKind::Delete),
+        others: [OpKind::Get, OpKind::List, OpKind::Update, OpKind::Patch].map(weight).iter().sum(),
+    };
+    fresh.retain(|(kind, _)| *kind != Fresh::Create);
+    existing.retain(|(kind, _)| *kind != Existing::Delete);
+    Ok(Mix::rolling(rolling, keys(rolling.active())?, fresh, existing, choice)?)
 }
 
 /// Returns the distribution with which operations pick existing entities.

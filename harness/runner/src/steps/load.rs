@@ -56,6 +56,10 @@ pub async fn run(
             results_of_workers(outcome, &job, workers, workload, recorder)?
         }
     };
+    if let Some((existing, count)) = job.existing.as_ref().zip(count) {
+        let added = job.mix()?.added_in(count);
+        *locked(&workload.added).entry(existing.step.clone()).or_default() += added;
+    }
     Ok(LoadResults {
         intended_rate: step.arrivals.mean_rate(),
         open_loop: Some(matches!(arrivals, Arrivals::Open(_))),
@@ -131,7 +135,7 @@ fn remember(
         let deleted = job.deleted_by(deletes)?;
         locked(&workload.deleted).entry(existing.step.clone()).or_default().extend(deleted);
     }
-    if job.load.traffic.resource.is_entity() {
+    if workload.awaits_deliveries && job.load.traffic.resource.is_entity() {
         workload.subscriptions.acknowledge(job.with_tenants(acked)?);
     }
     Ok(())

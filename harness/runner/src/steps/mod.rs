@@ -393,6 +393,10 @@ pub enum StepError {
         "the step {0} has not received the list that `itemsOf` needs; see its response in attempts.jsonl"
     )]
     NoList(String),
+    #[error(
+        "the object {object} has no text, number or boolean at {field}; correct `{{item:{field}}}`, or list only objects that have it"
+    )]
+    NoField { object: String, field: String },
     #[error(transparent)]
     DiskLimit(#[from] crate::cluster::disk_limits::DiskLimitError),
     #[error("the API server does not serve {0:?}; `kubectl api-resources` lists what it serves")]

@@ -143,6 +143,11 @@ pub async fn run(
         && step.shares == 1
         && step.stall.is_none_or(|stall| stall.time.is_some());
     for (group, tenant) in groups {
+        if let WatcherGroup::Here(group) = &group
+            && !workload.awaits_deliveries
+        {
+            group.progress().ignore_operations();
+        }
         let scope =
             if step.all_namespaces { Scope::AllNamespaces } else { Scope::Namespace(tenant) };
         workload.subscriptions.add_watchers(group, scope, awaited).await;

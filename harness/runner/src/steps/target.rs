@@ -52,10 +52,12 @@ pub async fn job(
     };
     let made = |keys: &kab_scenario::model::Keys| {
         let Seed { payload, count, shares, .. } = locked(&workload.seeded).get(&keys.of)?.clone();
-        // Only a load that deletes, too, skips them: another one may test what reading a deleted object does.
-        let deletes = traffic.mix.get(&OpKind::Delete).is_some_and(|weight| *weight > 0);
+        let count = count + locked(&workload.added).get(&keys.of).copied().unwrap_or(0);
+        // Only a load that rolls or deletes skips them: another one may test what reading a deleted object does.
+        let skips =
+            keys.rolling || traffic.mix.get(&OpKind::Delete).is_some_and(|weight| *weight > 0);
         let deleted = match locked(&workload.deleted).get(&keys.of) {
-            Some(deleted) if deletes && (deleted.len() as u64) < count => {
+            Some(deleted) if skips && (deleted.len() as u64) < count => {
                 Vec::from_iter(deleted.clone())
             }
             _ => Vec::new(),

@@ -108,7 +108,7 @@ async fn missing(
     let objects =
         namespaces.iter().map(|name| objects(client.clone(), system.entity.as_ref(), name));
     let seeded = match (&step.object, &step.of) {
-        (None, Some(of)) => locked(&workload.seeded).get(of).map(|seed| seed.count),
+        (None, Some(of)) => workload.expected_objects(of),
         _ => None,
     };
     let awaited = Awaited {

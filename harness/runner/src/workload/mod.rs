@@ -10,7 +10,7 @@ use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-use kab_scenario::model::{Seed, Step, Verb};
+use kab_scenario::model::{Condition, Seed, Step, Verb};
 use serde_json::Value;
 
 pub use self::subscriptions::{Scope, Subscriptions, WatcherGroup, Write};
@@ -27,6 +27,8 @@ pub struct Workload {
     next_sequence: AtomicU64,
     /// The `seed` steps that have started, by name.
     pub seeded: Mutex<HashMap<String, Seed>>,
+    /// How many entities rolling loads have added to each `seed` step.
+    pub added: Mutex<HashMap<String, u64>>,
     /// The entities of each `seed` step that loads have deleted.
     pub deleted: Mutex<HashMap<String, BTreeSet<u64>>>,
     deleted_at_backup: Mutex<HashMap<String, BTreeSet<u64>>>,
@@ -41,6 +43,8 @@ pub struct Workload {
     pub pods: Option<Arc<WorkerPods>>,
     /// True if a load with several workers runs in parallel with another step.
     pub has_parallel_workers: bool,
+    /// Without a step that waits for deliveries, kab need not keep each write in memory.
+    pub awaits_deliveries: bool,
 }
 
 impl Workload {
@@ -58,8 +62,19 @@ impl Workload {
             nonce,
             lists: Mutex::new(lists.collect()),
             has_parallel_workers,
+            awaits_deliveries: steps.iter().any(
+                |step| matches!(&step.verb, Verb::Wait(wait) if wait.until == Condition::Delivered),
+            ),
             ..Self::default()
         }
+    }
+
+    /// Returns the number of entities of the `seed` step `name`, after rolling loads have replaced some.
+    pub fn expected_objects(&self, name: &str) -> Option<u64> {
+        let seeded = locked(&self.seeded).get(name)?.count;
+        let added = locked(&self.added).get(name).copied().unwrap_or(0);
+        let deleted = locked(&self.deleted).get(name).map_or(0, BTreeSet::len);
+        Some(seeded + added.saturating_sub(deleted as u64))
     }
 
     pub fn note_backup(&self) {

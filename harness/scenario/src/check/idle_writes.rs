@@ -135,6 +135,18 @@ fn repeated_deletes(step: &Step, load: &Load, spec: &Spec, node: &Node) -> Optio
     let created = created_by(&keys.of, spec)?;
     let group = Step::groups(&spec.steps)
         .find(|group| group.iter().any(|other| other.name == step.name))?;
+    if keys.rolling {
+        let uses_them = |other: &Step| {
+            other.name != step.name
+                && runs_beside(other)
+                && matches!(&other.verb, Verb::Load(load) if load.traffic.keys.as_ref().is_some_and(|other| other.of == keys.of))
+        };
+        return group.iter().any(uses_them).then(|| {
+            place
+                .problem("a parallel load does not know which objects this one creates and deletes")
+                .help("put all requests into one `mix`, or give each load a `seed` step of its own")
+        });
+    }
     let all = earlier(&spec.steps) + deletes(load);
     let updates = load.share(|kind| [OpKind::Update, OpKind::Patch].contains(&kind));
     let (message, help) = if deletes(load) == 0.0 {
@@ -176,6 +188,24 @@ fn deletes(load: &Load) -> f64 {
 #[cfg(test)]
 mod tests {
     use crate::testing::{with_spec, with_steps};
+
+    #[test]
+    fn a_rolling_load_needs_a_schedule_enough_creates_and_its_own_objects() {
+        let problems = |load: &str, more: &str| {
+            with_steps(&format!(
+                "{{ name: fill, seed: {{ count: 10 }} }}, \
+                 {{ name: roll, load: {{ {load}, keys: {{ of: fill, rolling: true }} }} }}{more}"
+            ))
+        };
+        let steady = "rate: 10/s, duration: 1m, mix: { create: 1, delete: 1 }";
+        assert_eq!(problems(steady, ""), "");
+        assert!(problems(&steady.replace("delete: 1", "delete: 2"), "").contains("deletes more"));
+        let closed =
+            "arrivals: { closed: { clients: 1, until: 1s } }, mix: { create: 1, delete: 1 }";
+        assert!(problems(closed, "").contains("in advance"));
+        let reads = ", { name: read, parallel: true, load: { rate: 1/s, duration: 1s, mix: { get: 1 }, keys: { of: fill } } }";
+        assert!(problems(steady, reads).contains("a parallel load"));
+    }
 
     #[test]
     fn a_status_that_never_changes_gets_a_warning() {

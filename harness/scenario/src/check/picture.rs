@@ -7,14 +7,14 @@ use super::{facts, spec_items, views};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};
 use crate::measure::is_arithmetic;
-use crate::model::picture::HEADLINE;
+use crate::model::picture::{HEADLINE, VERDICT};
 use crate::model::step_view::StepView;
 use crate::model::steps::VerbKind;
 use crate::model::system::System;
 use crate::parse::tree::{Data, Node};
 
 const FORMS: [&str; 3] = ["timeline", "curve", "steps"];
-const ROW_FORMS: [&str; 5] = ["requests", "latency", "level", "watches", "lists"];
+const ROW_FORMS: [&str; 6] = ["requests", "latency", "p99", "level", "watches", "lists"];
 const CURVE_FORMS: [&str; 3] = ["points", "over", "search"];
 
 /// The verbs whose requests a timeline can draw.
@@ -80,6 +80,7 @@ fn timeline(form: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
         problems.extend(needs_one(row, "a row", &ROW_FORMS));
         let of = |keys: [&'static str; 2]| keys.into_iter().flat_map(|key| row.items_of(key));
         problems.extend(unknown_steps(of(["requests", "latency"]), &SENDERS, steps));
+        problems.extend(unknown_steps(row.items_of("p99"), &[VerbKind::Load], steps));
         problems.extend(unknown_steps(of(["watches", "lists"]), &[VerbKind::Subscribe], steps));
     }
     problems
@@ -117,7 +118,7 @@ fn unknown_in_braces(sentence: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
     let pieces = sentence.text().unwrap_or_default().split('{').skip(1);
     let paths = pieces.map(|piece| piece.split('}').next().unwrap_or_default());
     let nodes = paths
-        .filter(|path| *path != HEADLINE)
+        .filter(|path| ![HEADLINE, VERDICT].contains(path))
         .map(|path| Node::from_json(&path.into(), &sentence.place));
     nodes.filter_map(|path| unknown_measurement(&path, steps)).collect()
 }

@@ -9,7 +9,7 @@ use crate::diagnostic::source::Place;
 use crate::diagnostic::suggest::{quoted, suggestion};
 use crate::model::step_view::StepView;
 use crate::model::steps::VerbKind;
-use crate::model::steps::request::{LITERAL, placeholders};
+use crate::model::steps::request::{ITEM, LITERAL, placeholders};
 use crate::parse::substring;
 use crate::parse::tree::Node;
 
@@ -85,6 +85,7 @@ pub fn problems(spec: &Node, steps: &[StepView<'_>], instances: u64) -> Vec<Prob
             earlier: &steps[..index],
             verb,
             instances,
+            has_items: settings.get("itemsOf").is_some(),
             problems: &mut problems,
         };
         check.visit(settings, "", false);
@@ -98,6 +99,7 @@ struct Check<'a> {
     earlier: &'a [StepView<'a>],
     verb: VerbKind,
     instances: u64,
+    has_items: bool,
     problems: &'a mut Vec<Problem>,
 }
 
@@ -177,6 +179,7 @@ impl Check<'_> {
             || self.selecting_steps().any(|name| name == inside);
         expanded.contains(&inside)
             || (expanded.contains(&EARLIER) && of_others)
+            || (self.has_items && !expanded.is_empty() && inside.starts_with(ITEM))
             || (expanded.contains(&"namespace") && inside.starts_with(LITERAL))
     }
 
@@ -200,6 +203,9 @@ impl Check<'_> {
                     .is_some_and(|(low, _)| low.trim().parse::<f64>().is_ok());
                 is_range
                     || inside.starts_with(LITERAL)
+                    || (inside.starts_with(ITEM)
+                        && argument.contains('.')
+                        && !argument.starts_with(' '))
                     || (WITH_ARGUMENT.contains(&name) && !argument.starts_with(' '))
             }
             None => {
@@ -230,6 +236,15 @@ impl Check<'_> {
             let message =
                 format!("kab does not expand {shown}, because this field has no placeholders");
             return (message, "write the value itself".to_owned());
+        }
+        if self.verb == VerbKind::Request && inside.starts_with(ITEM) {
+            let help = match self.has_items {
+                true => {
+                    "name the field with letters, digits, dashes and dots, as in `{item:spec.customer}`"
+                }
+                false => "add `itemsOf` with the name of a step that reads a list",
+            };
+            return (format!("{shown} has no value"), help.to_owned());
         }
         if expanded.contains(&EARLIER) && instance_of(inside).is_some() {
             return (format!("{shown} has no instance"), "raise `instances`".to_owned());

@@ -10,6 +10,9 @@ use super::unit::Span;
 /// In `says`, the name of the cell's headline number.
 pub const HEADLINE: &str = "headline";
 
+/// In `says`, the name of the sentence of the cell's first claim, as its verdict chooses it.
+pub const VERDICT: &str = "verdict";
+
 /// The picture at the top of the report. It has one of `timeline`, `curve` and `steps`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -54,7 +57,7 @@ pub struct Setup {
     /// In a timeline, replaces its `during`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub during: Vec<String>,
-    /// In a timeline or a curve, a result beside the label, with measurements or `headline` in braces:
+    /// In a timeline or a curve, a result beside the label, with measurements, `headline` or `verdict` in braces:
     /// `{watch.relists} listed again` [default in a timeline: the headline].
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub says: String,
@@ -80,7 +83,7 @@ pub struct TimelineForm {
     pub phases: Vec<Period>,
 }
 
-/// A row of a timeline. It has one of `requests`, `latency`, `level`, `watches` and `lists`.
+/// A row of a timeline. It has one of `requests`, `latency`, `p99`, `level`, `watches` and `lists`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct TimelineRow {
@@ -93,6 +96,9 @@ pub struct TimelineRow {
     /// The response times of these steps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub latency: Vec<String>,
+    /// The 99th percentile of the response times of these loads, for each interval with at least 100 requests.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub p99: Vec<String>,
     /// A metric of the servers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Level")]
@@ -114,7 +120,7 @@ pub struct TimelineRow {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(min = 2, max = 2))]
     pub words: Vec<String>,
-    /// The objective of `latency`, drawn as a dashed line.
+    /// The objective of `latency` or `p99`, drawn as a dashed line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Span")]
     pub limit: Option<Span>,

@@ -4,6 +4,7 @@
 mod objects;
 mod pages;
 
+use std::cell::OnceCell;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -66,22 +67,35 @@ pub async fn run(
             None => number,
         };
         let item = items.as_ref().and_then(|items| items.get(number as usize));
+        let missing_field = OnceCell::new();
         let resolve = |word: &str| match word {
             "i" => Some(item.and_then(objects::name).unwrap_or_else(|| i.to_string())),
             "turn" => Some(turn.to_string()),
             "filler" => Some(filler.clone()),
-            word => workload
-                .placeholder(&selection_key(word, step.paired.then_some(number)), &namespace),
+            word => match item.zip(step.item_field(word)) {
+                Some((item, path)) => objects::field(item, path).or_else(|| {
+                    missing_field.get_or_init(|| path.to_owned());
+                    None
+                }),
+                None => workload
+                    .placeholder(&selection_key(word, step.paired.then_some(number)), &namespace),
+            },
         };
         let mut request = build_request(step, resolve);
         if let Some(path) = &step.body_from {
             let object = objects::read(&fill_placeholders(path, resolve), &client, step).await?;
             request = objects::as_body(object, request, step);
-        } else if let (Some(item), Some(_)) = (item, &step.body) {
+        } else if let Some(item) = item
+            && step.sends_items()
+        {
             request = objects::as_body(item.clone(), request, step);
         }
         let earlier = step.until.as_ref().and_then(|until| until.other_than.as_ref());
         let earlier = earlier.map(|text| fill_placeholders(text, resolve));
+        if let Some(field) = missing_field.into_inner() {
+            let object = item.and_then(objects::name).unwrap_or_default();
+            return Err(StepError::NoField { object, field });
+        }
         // With `until`, the response time includes all polls.
         let due = due.or_else(|| step.until.as_ref().map(|_| Mono::now()));
         let response = send_until(&client, &request, step, earlier.as_deref()).await?;
@@ -110,7 +124,15 @@ pub async fn run(
             start.plus(Duration::try_from_secs_f64(after).unwrap_or(Duration::MAX))
         });
         let limit = if due.is_some() { MAX_IN_FLIGHT } else { step.in_flight as usize };
-        let until = tokio::time::sleep(due.map_or(Duration::ZERO, |due| due.since(Mono::now())));
+        let until = async move {
+            match due {
+                Some(due) => tokio::time::sleep(due.since(Mono::now())).await,
+                // Any sleep lasts until the timer's next millisecond. That staggers the start of the parallel
+                // requests, but would limit the later ones to 1,000 per second.
+                None if number < step.in_flight => tokio::time::sleep(Duration::ZERO).await,
+                None => {}
+            }
+        };
         tokio::pin!(until);
         loop {
             tokio::select! {

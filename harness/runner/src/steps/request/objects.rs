@@ -42,7 +42,16 @@ pub(super) fn listed(step: &str, workload: &Workload) -> Result<Vec<Value>, Step
 }
 
 pub(super) fn name(object: &Value) -> Option<String> {
-    object["metadata"]["name"].as_str().map(str::to_owned)
+    field(object, "metadata.name")
+}
+
+/// Returns the text, number or boolean at `path`, whose parts are separated by dots.
+pub(super) fn field(object: &Value, path: &str) -> Option<String> {
+    match object.pointer(&format!("/{}", path.replace('.', "/")))? {
+        Value::String(text) => Some(text.clone()),
+        value @ (Value::Number(_) | Value::Bool(_)) => Some(value.to_string()),
+        _ => None,
+    }
 }
 
 /// Applies the body of `request` to `object` as a merge patch, and makes the result the body.

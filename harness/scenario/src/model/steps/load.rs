@@ -102,7 +102,10 @@ impl Action for Load {
             _ => {
                 let kinds: Vec<_> =
                     kinds.iter().map(|(kind, weight)| format!("{kind} {weight}")).collect();
-                let of = keys.as_ref().map_or(String::new(), |keys| format!(" of `{}`", keys.of));
+                let of = keys.as_ref().map_or(String::new(), |keys| match keys.rolling {
+                    true => format!(" of `{}` and the new objects", keys.of),
+                    false => format!(" of `{}`", keys.of),
+                });
                 let writes = match self.share_with_payload() > 0.0 {
                     true => format!(", writes of {}", payload.size),
                     false => String::new(),
@@ -163,6 +166,7 @@ pub(super) fn problems(load: &Node, context: &Context<'_>) -> Vec<Problem> {
     let mut problems = mix(load);
     problems.extend(load.get("keys").and_then(|keys| unknown_keys(keys, earlier, later)));
     problems.extend(gateway_limits(load));
+    problems.extend(bad_rolling(load));
     problems.extend(kind_and_encoding(load, earlier));
     problems.extend(status(load, context.spec));
     problems.extend(load.get("arrivals").map(|a| arrivals(a, load)).unwrap_or_default());
@@ -171,6 +175,23 @@ pub(super) fn problems(load: &Node, context: &Context<'_>) -> Vec<Problem> {
     problems.extend(bad_records(load));
     problems.extend(idle_workers(load));
     problems
+}
+
+/// Reports `keys.rolling` where kab cannot know in advance which objects exist.
+fn bad_rolling(load: &Node) -> Option<Problem> {
+    let rolling = load.at("/keys/rolling").filter(|flag| flag.node.to_json() == true)?;
+    let has_schedule = load.get("rate").is_some()
+        || load.get("arrivals").is_some_and(|arrivals| arrivals.get("closed").is_none());
+    if !has_schedule {
+        let message = "`rolling` needs to know the number of requests in advance";
+        return Some(rolling.problem(message).help("use a `load` step with a `rate`"));
+    }
+    let weight = |kind: &str| load.get("mix")?.get(kind)?.count();
+    (weight("delete").unwrap_or(0) > weight("create").unwrap_or(0)).then(|| {
+        rolling
+            .problem("this load deletes more objects than it creates")
+            .help("give `create` at least the weight of `delete`, or remove `rolling`")
+    })
 }
 
 /// The value of `maxInFlight`.

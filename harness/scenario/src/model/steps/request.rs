@@ -54,7 +54,8 @@ pub struct SingleRequest {
     #[schemars(with = "String", regex(pattern = r"^/"))]
     pub body_from: Option<String>,
     /// Name of an earlier request with `select: /items`. kab sends one request for each object of that list, and `{i}`
-    /// is the object's name. With a `body`, it sends the object, with `body` as a merge patch.
+    /// is the object's name. `{item:spec.customer}` is one of its fields. With a `body` that has no such field, kab sends the
+    /// object, with `body` as a merge patch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub items_of: Option<String>,
@@ -219,6 +220,19 @@ impl SingleRequest {
         self.identity.unwrap_or(Identity::Load)
     }
 
+    /// Returns the path of the field that the placeholder `name` selects from an object of `items_of`.
+    pub fn item_field<'a>(&self, name: &'a str) -> Option<&'a str> {
+        self.items_of.as_ref()?;
+        name.strip_prefix(ITEM)
+    }
+
+    /// Returns true if `body` is a merge patch for each object of `items_of`, and not the whole body.
+    pub fn sends_items(&self) -> bool {
+        self.body.as_ref().is_some_and(|body| {
+            placeholders(&body.to_string()).iter().all(|(name, _)| self.item_field(name).is_none())
+        })
+    }
+
     /// Describes the target for `--dry-run`.
     pub(super) fn receiver(&self) -> String {
         match (self.via, self.server) {
@@ -241,6 +255,9 @@ impl SingleRequest {
 
 /// `{literal:name}` stands for the text `{name}`.
 pub(crate) const LITERAL: &str = "literal:";
+
+/// With `itemsOf`, `{item:spec.customer}` stands for that field of the object.
+pub(crate) const ITEM: &str = "item:";
 
 /// Finds each `{name}` and `{name:argument}` in `text`. Returns what is inside the braces, and the byte range with them.
 pub fn placeholders(text: &str) -> Vec<(&str, std::ops::Range<usize>)> {
@@ -448,6 +465,18 @@ mod tests {
         assert!(errors("/items", "itemsOf: t").contains("reads a list"));
         assert!(errors("/kind", "itemsOf: s").contains("reads a list"));
         assert!(errors("/items", "itemsOf: s, repeat: 2").contains("already decides"));
+    }
+
+    #[test]
+    fn a_field_of_an_item_needs_a_list() {
+        let errors = |keys: &str| {
+            load_errors(scenario(&format!(
+                "systems: [hardened], steps: [{{ name: s, request: {{ path: /, select: /items }} }}, \
+                 {{ name: t, request: {{ path: '/{{item:spec.customer}}', {keys} }} }}]"
+            )))
+        };
+        assert_eq!(errors("itemsOf: s"), "");
+        assert!(errors("repeat: 2").contains("add `itemsOf`"));
     }
 
     #[test]

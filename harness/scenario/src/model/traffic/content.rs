@@ -19,6 +19,10 @@ pub struct Keys {
     /// How kab selects an object.
     #[serde(default)]
     pub pick: Pick,
+    /// Adds the objects that this load creates to those of the seed step, and deletes the oldest first. The other
+    /// requests pick from the newer ones.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub rolling: bool,
 }
 
 /// How an entity is chosen: `uniform`, `sequential`, `{zipf: {exponent: 0.99}}`

@@ -97,6 +97,9 @@ pub struct OutcomeCounts {
     pub missed: u64,
     /// Acknowledged, but no subscriber was notified.
     pub undelivered: u64,
+    /// The 99th percentile of their response times, from 100 operations on. Earlier versions did not store it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub p99: Option<Nanos>,
 }
 
 /// A step's sorted latencies, passed in so that they are sorted only once.
@@ -174,9 +177,11 @@ fn outcomes<'a>(
     let mut buckets: Vec<OutcomeCounts> = (0..=span / width)
         .map(|i| OutcomeCounts { at: nanos(i * width), ..OutcomeCounts::default() })
         .collect();
+    let mut times: Vec<Vec<i64>> = vec![Vec::new(); buckets.len()];
     for trace in traces {
-        let index = usize::try_from((trace.intended.nanos() - start) / width).ok();
-        let Some(bucket) = index.and_then(|index| buckets.get_mut(index)) else { continue };
+        let Ok(index) = usize::try_from((trace.intended.nanos() - start) / width) else { continue };
+        let Some(bucket) = buckets.get_mut(index) else { continue };
+        times[index].extend(outcome::response(trace));
         *match trace.outcome {
             Outcome::Ok => &mut bucket.ok,
             Outcome::Failed => &mut bucket.failed,
@@ -185,6 +190,9 @@ fn outcomes<'a>(
         } += 1;
         let undelivered = has_subscribers && acknowledged(&trace) && trace.receipts.is_empty();
         bucket.undelivered += u64::from(undelivered);
+    }
+    for (bucket, times) in buckets.iter_mut().zip(times) {
+        bucket.p99 = Sorted::from(times).p99();
     }
     (width, buckets)
 }

@@ -31,19 +31,15 @@ spec:
     for: { conventional: blindRow.lost }
   picture:
     shows: 16 writers add 1 to a counter.
-    note: In a burst, each writer makes one update. RetryOnConflict makes 5 attempts, 10 ms apart; the backoff makes 8, with doubling delays.
+    note: With the backoff, a writer makes 8 attempts with doubling delays. If it gives up, it gets an error, so that update is not lost unnoticed.
     setups:
-      - { label: Kubernetes }
+      - { label: "Kubernetes, no version check" }
       - { label: With resourceVersion and backoff, in: version-and-backoff }
-      - { label: "PostgreSQL, read and write", in: conventional }
+      - { label: "PostgreSQL, no version check", in: conventional }
     steps:
       - { label: Acknowledged updates, value: mergePatch.acknowledged, for: { conventional: blindRow.acknowledged } }
       - { label: "Of these, lost", value: mergePatch.lost, for: { conventional: blindRow.lost }, harm: above 0 }
       - { label: Updates given up, value: mergePatch.with.w16.givenUp, harm: above 0 }
-      - { label: "With a version check, in bursts" }
-      - { label: Given up by 8 writers with RetryOnConflict, value: bursts.with.w8.givenUpRate, for: { conventional: rowBursts.with.w8.givenUpRate }, harm: above 0 }
-      - { label: Given up by 16 writers with RetryOnConflict, value: bursts.with.w16.givenUpRate, for: { conventional: rowBursts.with.w16.givenUpRate }, harm: above 0 }
-      - { label: Given up by 16 writers with backoff, value: backoff.with.w16.givenUpRate, harm: above 0 }
   tier: nightly
   systems: [hardened, conventional]
 

@@ -81,18 +81,18 @@ spec:
       - { label: Ann lists her orders, value: list, for: { conventional: rowPage }, harm: fails }
       - { label: "With a limit of 20, the server starts with", value: limited.value, for: { conventional: rowPage.value }, harm: is order-10, words: { order-10: the first by name, order-34: her newest } }
       - { label: Other users to whom the server gives her order, value: foreignReads.outcomes.applied, for: { conventional: rowForeignReads.number }, harm: above 0 }
-      - { label: "Another user takes the name of her deleted order, and Ann", value: reused.count, for: { conventional: rowReused.rows }, harm: above 0, words: { "0": does not see it, "1": reads it } }
+      - { label: "Ann can read another user's order that reuses a name of hers", value: reused.count, for: { conventional: rowReused.rows }, harm: above 0, words: { "0": "no", "1": "yes" } }
       - { label: The application forgets to check a request of Ann }
       - { label: "Other users' orders in a list without a filter", value: unfiltered.count - 25, for: { conventional: rowUnfiltered.rows - 25 }, harm: above 0 }
       - { label: She stores an order for another user, value: forged, for: { conventional: rowForged }, harm: works }
       - { label: Pages per second }
-      - { label: With 200 users, value: fewPages.attempts / 80, for: { gateway: &few fewPages.attempts / 4, namespace-per-user: *few, conventional: rowFewPages.repeated / 4 } }
-      - { label: "With 2,000 users", value: manyPages.attempts / 80, for: { gateway: &many manyPages.attempts / 4, namespace-per-user: *many, conventional: rowManyPages.repeated / 4 } }
+      - { label: Pages with 200 users, value: fewPages.attempts / 80, for: { gateway: &few fewPages.attempts / 4, namespace-per-user: *few, conventional: rowFewPages.repeated / 4 } }
+      - { label: "Pages with 2,000 users", value: manyPages.attempts / 80, for: { gateway: &many manyPages.attempts / 4, namespace-per-user: *many, conventional: rowManyPages.repeated / 4 } }
       - { label: Reads per second of another application }
-      - { label: With 200 users, value: fewOther.attempts / 4, for: { conventional: rowFewOther.repeated / 4 } }
-      - { label: "With 2,000 users", value: manyOther.attempts / 4, for: { conventional: rowManyOther.repeated / 4 } }
-      - { label: While they load 10 pages per second, value: busyOther.attempts / 4 }
-      - { label: If each has a ClusterRoleBinding, value: globalOther.attempts / 4 }
+      - { label: Other reads with 200 users, value: fewOther.attempts / 4, for: { conventional: rowFewOther.repeated / 4 } }
+      - { label: "Other reads with 2,000 users", value: manyOther.attempts / 4, for: { conventional: rowManyOther.repeated / 4 } }
+      - { label: Other reads while the users load 10 pages per second, value: busyOther.attempts / 4 }
+      - { label: Other reads if each user has a ClusterRoleBinding, value: globalOther.attempts / 4 }
   tier: nightly
   systems: [bare, conventional]
   entity:
@@ -371,13 +371,14 @@ spec:
     - id: cluster-bindings-slow-down-others
       systems: *bare
       arms: [problem]
+      chance: true
       statement: With a ClusterRoleBinding for each user, another application loses more than a quarter of its reads per second.
       otherwise: With a ClusterRoleBinding for each user, another application keeps at least three quarters of its reads per second.
       problem: confirmed
       needs: [host.backgroundCores < 0.3, host.steal < 0.1, globalOther.outcomes.applied == globalOther.attempts]
       confirmed: globalOther.attempts * 4 < manyOther.attempts * 3
       refuted: globalOther.attempts * 4 >= manyOther.attempts * 3
-      threshold: RBAC searches the ClusterRoleBindings for each request, but only the RoleBindings of the request's namespace.
+      threshold: RBAC searches the ClusterRoleBindings for each request, but only the RoleBindings of the request's namespace. With 2,000 bindings, the loss is near the threshold, so the verdict can vary.
 
     - id: the-design-serves-a-crowd
       systems: *bare

@@ -51,6 +51,7 @@ spec:
       system: hardened
   picture:
     shows: kab tries every verb on every resource with the application's accounts, which should only use their own kind.
+    note: Several requests can test the same permission.
     setups:
       - { label: cluster-admin in the namespace, in: naive }
       - { label: Narrow role, in: hardened }

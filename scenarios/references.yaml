@@ -69,12 +69,12 @@ spec:
     steps:
       - { label: Create an order for a missing customer, value: unknown, for: { conventional: rowUnknown }, harm: works }
       - { label: Delete 20 customers that have an order }
-      - { label: Orphans, value: oldOrphans.outcomes.invalid, for: { conventional: rowOldOrphans.rows }, harm: above 0 }
+      - { label: Orphans without a race, value: oldOrphans.outcomes.invalid, for: { conventional: rowOldOrphans.rows }, harm: above 0 }
       - { label: Delete 450 customers just when their first order is created }
       - { label: Stored orders, value: raceOrders.count, for: { conventional: rowRaceOrders.rows } }
-      - { label: Orphans, value: raceOrphans.outcomes.invalid, for: { conventional: rowRaceOrphans.rows }, harm: above 0 }
+      - { label: Orphans in the race, value: raceOrphans.outcomes.invalid, for: { conventional: rowRaceOrphans.rows }, harm: above 0 }
       - { label: "The same with 20 customers, while each write takes a second or more" }
-      - { label: Orphans, value: slowOrphans.outcomes.invalid, for: { conventional: rowSlowOrphans.rows }, harm: above 0 }
+      - { label: Orphans with slow writes, value: slowOrphans.outcomes.invalid, for: { conventional: rowSlowOrphans.rows }, harm: above 0 }
       - { label: Side effects }
       - { label: Customers whose deletion is stuck, value: stuck.count }
       - { label: "Orders with an owner reference that were deleted, too", value: owned.attempts - ownedLeft.count, harm: above 0 }

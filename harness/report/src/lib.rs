@@ -20,8 +20,10 @@
 //! | | [`needs`] | which application needs Kubernetes meets |
 //! | | [`register`] | the worst risks, with warning signs and remedies |
 //! | | [`matrix`] | the front page of a suite |
+//! | | `article` | the hand-written front page of a published suite that has run all families |
 //! | | [`changes`], [`history`], [`export`], [`publish`] | `kab compare`, `history`, `export` and `publish` |
 
+mod article;
 pub mod changes;
 pub mod costs;
 pub mod display;

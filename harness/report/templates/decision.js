@@ -29,7 +29,7 @@ function pointsOfNeeds(needs, input) {
   const points = [...needs.filter(isChosen), ...basic.filter((need) => !hasRemedy(need))].map((need) => pointOfNeed(need, input));
   const remedies = basic.filter(hasRemedy).map(({ advice, short }) => advice?.remedy ?? `the remedy for ${short}`);
   if (remedies.length) {
-    points.push({ kind: 'remedy', title: 'The recommended design', text: `Every application needs its remedies: ${listOf(remedies)}.`, link: ['Their limits', '#needs'] });
+    points.push({ kind: 'remedy', title: 'The recommended design', text: `Every application needs its remedies: ${listOf(remedies)}.`, link: ['Their limits', document.getElementById('needs') ? '#needs' : 'results.html#needs'] });
   }
   return points;
 }

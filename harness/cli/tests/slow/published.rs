@@ -20,10 +20,11 @@ use crate::common::files_below;
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
 /// Each suite, and its folder in `reports`.
-const SUITES: [(&str, &str); 7] = [
+const SUITES: [(&str, &str); 8] = [
     ("nightly", "published"),
     ("details", "details"),
     ("thresholds", "thresholds"),
+    ("sizes", "sizes"),
     ("nodes", "nodes"),
     ("datastores", "datastores"),
     ("upgrade", "upgrade"),
@@ -65,7 +66,7 @@ fn unmet_needs(needs: &[Value]) -> String {
         .collect()
 }
 
-/// Returns the table of backends and its caption from the `published` README, with links from the repository's root.
+/// Returns the table of backends and its caption from the `published` results, with links from the repository's root.
 fn backends_table(published: &str) -> String {
     let section = published.split_once("## Three backends compared\n\n").unwrap().1;
     section.split_once("\n## ").unwrap().0.replace("](", "](reports/published/")
@@ -73,7 +74,7 @@ fn backends_table(published: &str) -> String {
 
 #[test]
 fn the_readme_shows_what_is_published() {
-    let published = read("reports/published/README.md");
+    let published = read("reports/published/results.md");
     let answer = published.lines().find(|line| line.starts_with("**")).unwrap();
     // The README has that list with links.
     let answer = answer.split(" Use a database if").next().unwrap();
@@ -88,8 +89,15 @@ fn the_readme_shows_what_is_published() {
 }
 
 #[test]
+fn the_published_runs_support_the_whole_article() {
+    let article = read("reports/published/README.md");
+    assert!(article.contains("## What you gain") && !article.contains("A passage is left out"));
+    assert_eq!(crate::links::broken(&folder("published/README.md")), Vec::<String>::new());
+}
+
+#[test]
 fn each_figure_in_the_table_of_backends_is_in_the_report_that_its_row_links_to() {
-    let table = backends_table(&read("reports/published/README.md"));
+    let table = backends_table(&read("reports/published/results.md"));
     let links = table.lines().filter_map(|row| row.split_once("](")?.1.split_once(") |"));
     let links: Vec<_> = links.collect();
     assert!(links.len() >= 5);

@@ -69,10 +69,18 @@ fn each_result_in_words_is_still_the_published_one() {
 #[test]
 fn the_main_figures_are_from_several_rounds_of_a_commit_without_changes() {
     let families = kab_scenario::suite::list_suite("families").unwrap();
-    let families = families.iter().map(|run| (run.name.as_str(), 3));
-    for (name, count) in families.chain([("three-backends", 5), ("slow-disk", 3)]) {
-        let rounds =
-            run(&format!("published/{name}")).evaluated_by(|stored| stored.evaluation).rounds;
+    let families = families.iter().map(|run| (format!("published/{}", run.name), 3));
+    let others = [
+        ("published/three-backends", 5),
+        ("published/slow-disk", 3),
+        ("published/end-users", 3),
+        ("published/references", 3),
+        ("published/retention", 3),
+        ("sizes/budgets-flat", 3),
+        ("sizes/budgets-orders", 3),
+    ];
+    for (name, count) in families.chain(others.map(|(name, count)| (name.to_owned(), count))) {
+        let rounds = run(&name).evaluated_by(|stored| stored.evaluation).rounds;
         let commits = rounds.into_iter().filter_map(|round| round?.record.kab_commit);
         assert!(commits.filter(|commit| commit.changed == Some(false)).count() >= count, "{name}");
     }
@@ -220,9 +228,16 @@ fn each_warning_sign_exists() {
 #[test]
 fn the_durations_are_those_of_the_published_runs_and_a_night_fits_its_job() {
     let mut seconds = BTreeMap::<_, BTreeMap<_, _>>::new();
-    for suite in
-        ["published", "details", "nodes", "thresholds", "consistency", "datastores", "upgrade"]
-    {
+    for suite in [
+        "published",
+        "details",
+        "nodes",
+        "thresholds",
+        "consistency",
+        "datastores",
+        "upgrade",
+        "sizes",
+    ] {
         let record = Publication::read_record(&Path::new(ROOT).join("reports").join(suite))
             .unwrap()
             .unwrap();

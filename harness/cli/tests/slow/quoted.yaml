@@ -3,6 +3,30 @@
 # For each file: words in it, a folder in reports/, and a claim that must have this verdict in some matrix cell, in all rounds.
 verdicts:
   harness/report/src/needs/needs.yaml:
+    - words: With three times as many, it did not
+      run: sizes/budgets-flat-tripled
+      claim: it-recovers
+      verdict: refuted
+    - words: With three times as many, it did not
+      run: sizes/budgets-orders-tripled
+      claim: it-recovers
+      verdict: refuted
+    - words: held 54,000 flat records
+      run: sizes/budgets-flat
+      claim: memory-suffices
+      verdict: confirmed
+    - words: or 9,000 orders
+      run: sizes/budgets-orders
+      claim: memory-suffices
+      verdict: confirmed
+    - words: and recovered from a crash
+      run: sizes/budgets-flat
+      claim: it-recovers
+      verdict: confirmed
+    - words: and recovered from a crash
+      run: sizes/budgets-orders
+      claim: it-recovers
+      verdict: confirmed
     - words: updates can still fill etcd
       run: published/etcd-quota-brownout
       claim: updates-bypass-the-limits
@@ -48,6 +72,14 @@ verdicts:
       claim: an-ordinary-disk-is-too-slow
       verdict: refuted
   harness/report/src/register/register.yaml:
+    - words: An object with a finalizer can change after its DELETE
+      run: published/retention
+      claim: a-finalizer-defeats-the-preconditions
+      verdict: confirmed
+    - words: repeats after a change of leader
+      run: published/no-consumer-semantics
+      claim: twice-after-a-crash
+      verdict: confirmed
     - words: kine on PostgreSQL lost acknowledged creates
       run: consistency/lost-creates
       claim: creates-are-lost
@@ -74,6 +106,14 @@ verdicts:
       claim: it-recovers
       verdict: confirmed
   docs/design.md:
+    - words: The obvious ways lose data
+      run: published/retention
+      claim: the-archive-is-wrong
+      verdict: confirmed
+    - words: unless the controller waits longer
+      run: published/references
+      claim: orphans-remain
+      verdict: refuted
     - words: The design also recovered from a crash under the published load
       run: published/design-bad-day
       claim: it-recovers

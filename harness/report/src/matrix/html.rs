@@ -1,15 +1,11 @@
-//! Renders the front page of a suite as `index.html`, with styles and scripts inline.
-
-use std::collections::BTreeMap;
+//! Renders the results of a suite, with styles and scripts inline. That is `index.html`, or beside an article, `results.html`.
 
 use askama::Template;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use kab_verdict::cost::{CostModel, RULES};
-use serde_json::json;
 use sha2::{Digest, Sha256};
 
-use super::{Matrix, State};
+use super::{Matrix, State, calculator};
 use crate::display::labels;
 use crate::display::prose::{Prose, prose};
 use crate::display::table::Table;
@@ -17,16 +13,6 @@ use crate::needs::Answer;
 use crate::{ReportError, costs};
 
 const FILTERS: &str = include_str!("../../templates/matrix.js");
-const YOUR_CASE: &str = concat!(
-    include_str!("../../templates/vendor/js-yaml.min.js"),
-    include_str!("../../templates/cost.js"),
-    include_str!("../../templates/quantity.js"),
-    include_str!("../../templates/budgets.js"),
-    include_str!("../../templates/sample.js"),
-    include_str!("../../templates/command.js"),
-    include_str!("../../templates/decision.js"),
-    include_str!("../../templates/case.js"),
-);
 
 #[derive(Template)]
 #[template(path = "matrix.html")]
@@ -34,7 +20,6 @@ struct FrontPage<'a> {
     matrix: &'a Matrix,
     answer: Answer,
     costs: Vec<Table>,
-    /// The needs, the cost model and the links to reports as JSON, for the script.
     results: String,
     systems: Prose,
     style: &'static str,
@@ -49,30 +34,16 @@ impl FrontPage<'_> {
     }
 }
 
-/// Returns the link to each report that the form can cite, by the name of its run.
-fn reports(matrix: &Matrix) -> BTreeMap<&str, String> {
-    let own = matrix.reported_runs().into_iter().map(|run| (run, format!("{run}/report.html")));
-    let searches = matrix.thresholds().into_iter().flat_map(|suite| {
-        suite
-            .runs
-            .iter()
-            .map(|run| (run.as_str(), format!("../{}/{run}/report.html", suite.folder)))
-    });
-    own.chain(searches).collect()
-}
-
 pub(super) fn html(matrix: &Matrix) -> Result<String, ReportError> {
-    let script = match matrix.needs.is_empty() {
+    let script = match matrix.needs.is_empty() || matrix.has_article {
         true => FILTERS.to_owned(),
-        false => format!("{FILTERS}const RULES = {};\n{YOUR_CASE}", json!(RULES)),
+        false => format!("{FILTERS}{}", calculator::script()),
     };
-    let model = matrix.costs.clone().unwrap_or_else(CostModel::published);
     let page = FrontPage {
         matrix,
         answer: matrix.answer(),
         costs: matrix.costs.iter().flat_map(costs::tables).collect(),
-        results: json!({ "needs": matrix.needs, "model": model, "reports": reports(matrix) })
-            .to_string(),
+        results: calculator::results(matrix),
         systems: prose(&labels::systems(matrix.systems.iter().map(String::as_str))),
         style: concat!(
             include_str!("../../templates/style.css"),
@@ -85,7 +56,7 @@ pub(super) fn html(matrix: &Matrix) -> Result<String, ReportError> {
 }
 
 /// A browser turns CRLF into LF before it hashes a script. The templates of an older checkout on Windows have CRLF.
-fn script_hash(script: &str) -> String {
+pub(crate) fn script_hash(script: &str) -> String {
     STANDARD.encode(Sha256::digest(script.replace("\r\n", "\n")))
 }
 

@@ -9,6 +9,7 @@
 //! It is built from each run's `report.json`, so it can be regenerated at any time.
 
 mod answer;
+pub(crate) mod calculator;
 mod earlier;
 mod html;
 mod junit;
@@ -33,6 +34,7 @@ use kab_verdict::results::RunResults;
 use serde::Serialize;
 
 pub use earlier::EarlierRun;
+pub(crate) use html::script_hash;
 use limits::{LIMITS_CAPTION, Limit, LimitGroup};
 pub use outcomes::{Outcome, OutcomeRow};
 pub(crate) use readme::README_HEADING;
@@ -42,6 +44,7 @@ pub(crate) use row::Report;
 pub use row::{Row, State, SystemResult};
 pub use versions::{ComparedAxis, VersionChange, VersionComparison};
 
+use crate::article::{self, Article};
 use crate::display::labels;
 use crate::needs::backends::Backends;
 use crate::needs::capacity::Capacity;
@@ -81,6 +84,9 @@ pub struct Matrix {
     /// Whether the risk register is beside the page.
     #[serde(skip)]
     has_register: bool,
+    /// Whether an article takes the place of the front page, and has the calculator.
+    #[serde(skip)]
+    has_article: bool,
     /// The link to the published results, if they are beside this suite.
     #[serde(skip)]
     pub published: Option<&'static str>,
@@ -184,6 +190,7 @@ impl Matrix {
             related: Vec::new(),
             pages: Vec::new(),
             has_register: false,
+            has_article: false,
             published: None,
             suite: record.suite.clone(),
             summary: record.summary.clone(),
@@ -207,18 +214,23 @@ impl Matrix {
     pub(crate) fn published_files(
         &mut self,
         to: &Path,
+        runs: &[RunResults],
     ) -> Result<Vec<(&'static str, String)>, ReportError> {
         (self.related, self.pages) = (related::suites(to, &self.suite), related::pages(to));
         self.has_register = !self.needs.is_empty();
+        self.has_article = self.comparisons().next().is_none() && article::suits(self, runs);
         let mut files = vec![
             ("method.md", markdown::method(self)),
-            ("index.html", html::html(self)?),
+            (if self.has_article { "results.html" } else { "index.html" }, html::html(self)?),
             ("matrix.json", self.json()?),
         ];
         if self.has_register {
             files.push((register::FILE, register::html(&self.answer(), &self.reported_runs())?));
         }
         files.extend(readme::files(self));
+        if self.has_article {
+            files.extend(Article::new(self, runs, to).files()?);
+        }
         Ok(files)
     }
 

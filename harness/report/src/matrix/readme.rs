@@ -68,7 +68,7 @@ pub(super) fn files(matrix: &Matrix) -> Vec<(&'static str, String)> {
         }
         writeln!(out, "[Conditions and method](method.md)")
     });
-    files.push(("README.md", readme));
+    files.push((if matrix.has_article { "results.md" } else { "README.md" }, readme));
     files
 }
 

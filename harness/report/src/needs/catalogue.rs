@@ -241,7 +241,7 @@ pub enum Concerns {
 /// A need is met if these claims have these verdicts in the matrix cell `cell`.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(super) struct Test {
+pub(crate) struct Test {
     /// The scenario with these claims [default: that of the need].
     pub run: Option<String>,
     pub cell: String,

@@ -10,7 +10,7 @@ use crate::display::numbers::rough;
 use crate::display::prose::filled;
 
 #[derive(Clone, Copy)]
-pub(super) struct Evidence<'a> {
+pub(crate) struct Evidence<'a> {
     pub runs: &'a [&'a RunResults],
     /// The scenario of tests that name none.
     pub default: &'a str,
@@ -36,7 +36,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns false if any claim has the opposite verdict, true if all match, and `None` if some are undecided.
-    pub(super) fn is_met(self, test: &Test) -> Option<bool> {
+    pub(crate) fn is_met(self, test: &Test) -> Option<bool> {
         let verdicts = &self.run(test)?.record.verdicts;
         let agrees = |(claim, expected): (&String, &Verdict)| {
             let found =
@@ -95,7 +95,7 @@ impl<'a> Evidence<'a> {
         self.fill(&sentence, |arm| (arm == "test").then_some(test))
     }
 
-    pub(super) fn number(self, test: &Test, path: Option<&str>) -> Option<Number> {
+    pub(crate) fn number(self, test: &Test, path: Option<&str>) -> Option<Number> {
         let run = self.run(test)?;
         let measured = run.cells.iter().find(|cell| cell.cell == test.cell)?;
         let axes = &run.record.cells.iter().find(|cell| cell.id == test.cell)?.axes;

@@ -13,9 +13,10 @@ use kab_scenario::model::Severity;
 use kab_verdict::results::RunResults;
 use serde::Serialize;
 
+pub(crate) use catalogue::Test;
 pub use catalogue::{Advice, Answer, Concerns};
 use catalogue::{Background, CATALOGUE, Need};
-use evidence::Evidence;
+pub(crate) use evidence::Evidence;
 
 /// The label of a need that failed a test of capacity on a saturated machine.
 pub const SATURATED: &str = "Inconclusive: the machine was too small";
@@ -99,6 +100,11 @@ pub struct NeedResult {
 }
 
 impl NeedResult {
+    /// A need that PostgreSQL fails, too, is no reason to choose it.
+    pub(crate) fn needs_a_database(&self) -> bool {
+        self.support == Support::No && self.baseline != Support::No
+    }
+
     /// Returns true if readers select this need themselves, in the page's form "Your case".
     pub(crate) fn is_optional(&self) -> bool {
         self.concerns == Concerns::Some
@@ -155,8 +161,7 @@ pub(crate) fn answer(results: &[NeedResult]) -> Answer {
     if !basic(Support::No).is_empty() {
         return filled(&texts.no, &basic(Support::No));
     }
-    // A need that PostgreSQL fails, too, is no reason to choose it.
-    let unmet = names(&|need| need.support == Support::No && need.baseline != Support::No);
+    let unmet = names(&NeedResult::needs_a_database);
     let mut answer = if !unmet.is_empty() {
         filled(&texts.some, &unmet)
     } else if any(Support::NotTested) {

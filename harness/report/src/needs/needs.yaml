@@ -29,8 +29,9 @@ answers:
   managed: "On a managed cluster (EKS, GKE, AKS), use a database if you need {needs}."
   # Only if each need that concerns all applications is met.
   suited: >-
-    Custom resources are suitable if each object has only a few kB and clients need no history of changes. How many objects fit depends on their
-    shape, the number of watchers and the API server's memory, so check your numbers with the calculator. Some providers limit the data of a whole cluster to between 55 and 400 MB.
+    Custom resources are suitable for a limited number of small objects. In kab's published tests, an API server with 4 GB held 54,000 flat records of 0.3 kB, or 9,000 orders
+    with 20 lines each, and recovered from a crash. With three times as many, it did not recover. These tests had 10 watchers and 5 writes per second, and their only protection was a priority level that limits parallel LISTs.
+    Some providers allow a whole cluster only 55 to 400 MB of data.
 
 backends:
   systems: [naive, hardened, conventional]
@@ -105,8 +106,8 @@ capacity:
         undecided: *wide
   caption: >-
     We chose the design's loads to suit two slow cores, so they are not measured limits.
-    Each cell is one run, with servers and clients on one machine; a calm day lasts 15 minutes. With 100 writes/s and 100 watchers, two of our three
-    crash tests did not recover. PostgreSQL was not near its limit, and had less to do: no TLS, no quota, smaller events, and no read
+    Each cell is one run, with servers and clients on one machine; a calm day lasts 15 minutes. With 100 writes/s and 100 watchers, the design
+    does not reliably recover from a crash on two cores. PostgreSQL was not near its limit, and had less to do: no TLS, no quota, smaller events, and no read
     before an update.
 
 needs:
@@ -385,6 +386,86 @@ needs:
         yes: In direct requests, the roles of the recommended design had {test:rights.leaks} leaks.
         no: The roles of the recommended design did not give the intended permissions.
 
+  - id: end-users
+    need: End users who each see only their own objects
+    short: access for end users
+    harm: major
+    run: end-users
+    plain: { cell: bare, metIf: { no-list-and-a-leak: refuted } }
+    yes: With roles that name objects, a user listed her own orders, and read no other.
+    no: Even through a gateway, a user could not list her orders, or read those of another user.
+    remedy:
+      test: { cell: bare-with_remedy=gateway, metIf: { no-list-and-a-leak: refuted } }
+      with: With a gateway that filters
+      brief: With roles that name objects, a user could not list her orders. A gateway that filters worked for 2,000 users, but only its own code then separates them.
+      says: >-
+        With roles that name objects, a user could not list her orders, and read another user's order after its name was used again.
+        A gateway that filters worked for 2,000 users with five orders each. Each page scans all orders, and only the gateway's code separates the users.
+    notes:
+      - test: { cell: bare-with_remedy=namespace-per-user, metIf: { no-list-and-a-leak: refuted } }
+        says: A namespace for each user worked, too, but each user then needs credentials for the cluster.
+    baseline:
+      test: { cell: conventional, metIf: { rows-leak: refuted } }
+      yes: with row-level security and an index
+      no: a user did not get her page, or reached another user's rows
+    design:
+      - test: { run: end-users, cell: bare-with_remedy=gateway, metIf: { the-design-serves-a-crowd: confirmed } }
+        yes: With the design's priority level, the slowest of 100 concurrent pages took {test:crowd.response.max}.
+        no: With the design's priority level, some of 100 concurrent pages failed.
+
+  - id: references
+    need: References to objects that can be deleted
+    short: foreign keys
+    harm: major
+    run: references
+    plain: { cell: bare, metIf: { orphans-remain: refuted } }
+    yes: Deleting customers left {plain} orders without their customer.
+    no: Even with a webhook and a finalizer that waits, {remedy} orders lost their customer.
+    remedy:
+      test: { cell: bare-with_remedy=both-and-a-wait, metIf: { orphans-remain: refuted } }
+      with: With a webhook, and a finalizer that waits for a minute
+      brief: Deleting customers left {plain} orders without one. With a webhook and a finalizer that waits for a minute, it left {remedy}. Unlike a foreign key, that relies on timing.
+      says: Deleting customers left {plain} orders without one; with the remedy, {remedy}. Unlike a foreign key, it relies on timing, and a deletion cannot be undone.
+    notes:
+      - test: { cell: bare-with_remedy=both, metIf: { orphans-remain: confirmed } }
+        says: Without the wait, the webhook and the finalizer left {test} such orders.
+    baseline:
+      test: { cell: conventional, metIf: { orphaned-rows-remain: refuted } }
+      yes: "{baseline} such orders with a foreign key"
+      no: "{baseline} such orders despite a foreign key"
+    design:
+      - test: { run: references, cell: bare-with_remedy=both-and-a-wait, metIf: { a-deletion-can-end: confirmed } }
+        yes: With the design's guards and quota, a deleted customer disappeared after its last order.
+        no: With the design's guards and quota, an update or a deletion was blocked.
+
+  - id: retention
+    need: Archiving and pruning finished objects
+    short: an archive of finished objects
+    harm: major
+    run: retention
+    plain: { cell: bare, metIf: { the-archive-is-wrong: refuted } }
+    yes: An archiver that copied 500 orders and then deleted them left {plain} wrong records.
+    no: Even with preconditions, the archive of 500 orders had {remedy} wrong records.
+    remedy:
+      test: { cell: bare-with_remedy=preconditions, metIf: { the-archive-is-wrong: refuted } }
+      with: With a copy by UID, and then a delete with preconditions
+      brief: A crash and concurrent updates left {plain} wrong records in the archive of 500 orders. A copy by UID and a delete with preconditions left {remedy}. That does not cover objects with a finalizer.
+      says: A crash and concurrent updates left {plain} wrong records in the archive of 500 orders; with the remedy, {remedy}. You must write the archiver yourself.
+    notes:
+      - test: { cell: bare-with_remedy=preconditions, metIf: { a-finalizer-defeats-the-preconditions: confirmed } }
+        says: An object with a finalizer could still change after its DELETE.
+    baseline:
+      test: { cell: conventional, metIf: { the-table-is-wrong: refuted } }
+      yes: "{baseline} wrong records"
+      no: "{baseline} wrong records"
+      remedy:
+        test: { cell: conventional, metIf: { wrong-despite-a-transaction: refuted } }
+        says: "{baseline} wrong records with the same two steps, and none with one transaction"
+    design:
+      - test: { run: retention, cell: bare-with_remedy=preconditions, metIf: { pruning-frees-the-quota: confirmed } }
+        yes: The design's guards allowed the deletes, and its quota was free afterwards.
+        no: After the deletes, the design's quota still counted the orders.
+
   - id: schema-changes
     need: Schema changes without data loss
     short: safe schema changes
@@ -442,13 +523,13 @@ needs:
     run: cluster-loss
     advice: { remedy: "exports outside the cluster, with a restore that you have practised" }
     plain: { cell: bare, metIf: { exported-data-are-lost: refuted } }
-    yes: An ordinary restore into a new cluster lost {plain} objects.
+    yes: A restore with kubectl lost {plain} objects.
     no: Even a careful restore into a new cluster lost objects or statuses.
     remedy:
       test: { cell: bare-with_remedy=careful-restore, metIf: { exported-data-are-lost: refuted } }
       with: With exports and a careful restore
-      brief: "An ordinary restore into a new cluster lost {plain} objects, and a careful one {remedy}. The writes since the export are always lost."
-      says: An ordinary restore lost {plain} objects, and a careful one {remedy}.
+      brief: "A restore with kubectl lost {plain} objects, and a careful one {remedy}. The writes since the export are always lost."
+      says: A restore with kubectl lost {plain} objects, and a careful one {remedy}.
     baseline:
       test: { cell: conventional, metIf: { rows-are-lost: refuted } }
       yes: "{baseline} saved rows lost"
@@ -682,11 +763,7 @@ background:
     text: >-
       A CRD belongs to no namespace, so all tenants and stages in a cluster share its schema and migrate together.
     url: https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#create-a-customresourcedefinition
-  - title: No foreign keys (not tested)
-    text: >-
-      A field can name an object that does not exist. The API server does not check that even for an owner reference.
-    url: https://github.com/kubernetes-client/java/issues/679
-  - title: No accounts for end users (not tested)
+  - title: No login for end users (not tested)
     text: >-
       Kubernetes stores no user accounts. End users need credentials that the cluster accepts, or a gateway. kab's own
       test application runs a gateway, a webhook and an informer.

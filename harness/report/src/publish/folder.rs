@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use kab_evidence::folder::{FolderError, replace};
 
-use super::{PublishError, io_error};
+use super::{Publication, PublishError, io_error};
+use crate::article;
 use crate::matrix::README_HEADING;
 
 /// The content of each file, by its path including the published folder.
@@ -15,7 +16,9 @@ pub(super) type Files = BTreeMap<PathBuf, Vec<u8>>;
 /// Fails unless `folder` is missing, empty, or published by kab.
 pub(super) fn check_replaceable(folder: &Path) -> Result<(), PublishError> {
     let readme = fs::read_to_string(folder.join("README.md")).unwrap_or_default();
-    match entries(folder).next().is_none() || readme.starts_with(README_HEADING) {
+    let is_article =
+        readme.starts_with(&format!("# {}", article::title())) && Publication::is_in(folder);
+    match entries(folder).next().is_none() || readme.starts_with(README_HEADING) || is_article {
         true => Ok(()),
         false => Err(PublishError::Occupied(folder.display().to_string())),
     }

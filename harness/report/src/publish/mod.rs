@@ -4,6 +4,7 @@
 //! README.md          the answer, as GitHub shows it
 //! method.md          conditions and method; with a table of needs, also findings.md and costs.md
 //! index.html         the front page
+//! results.html, .md  the tables and findings, if both front pages are an article
 //! matrix.json        the same for programs
 //! published.json     the runs of the suite, as in `suite.json`
 //! report.css         the style of the pages of all runs
@@ -197,7 +198,7 @@ impl Publication {
                 page_files(page)?.into_iter().map(|(name, text)| (folder.join(name), text.into())),
             );
         }
-        for (name, text) in matrix.published_files(to)? {
+        for (name, text) in matrix.published_files(to, &results)? {
             files.insert(to.join(name), text.into());
         }
         files.insert(to.join(html::STYLE_FILE), html::STYLE.into());

@@ -1,6 +1,6 @@
 # The risks, the worst first. A row's severity is the worst of its scenarios, and each of these must have found its problem.
 # In `warning`, a name in backticks is an alert of scenarios/design-monitoring/alerts.yaml, or a check of `kab inspect`.
-# The page must fit on two sheets of A4; a test prints it.
+# The page must fit on three sheets of A4; a test prints it.
 
 questions:
   - question: What is the best alternative?
@@ -14,7 +14,7 @@ questions:
       Administrators; users who can run pods in the namespace of its ServiceAccount; accounts that may patch; add-ons such as
       Argo CD, Flux and Velero; and readers of etcd's disk or backups.
   - question: What else is missing?
-    answer: Foreign keys, accounts for end users, and a schema for each tenant. kab has no test for these.
+    answer: A login for end users, and a schema for each tenant. kab has no test for these.
   - question: Is a rolling restart of the API servers dangerous?
     answer: >-
       Yes, with many older clients: of two API servers, one gets all watchers, and they list again. 60 plain LISTs of 6 MB killed a
@@ -45,7 +45,7 @@ risks:
     from: All data together can reach etcd's default of 2 GiB, or updates 3.6 MB per second. Above 0.5 GB, compactions can already stall requests.
     warning: Alerts `EtcdHalfFull` and `EtcdFillingFast`; checks `etcd-size`, `growth` and `old-versions`. No warning for the stalls.
     remedy: A ResourceQuota, and size limits in the CRD and in an admission policy. Against loops of updates, a webhook with a budget of bytes.
-    remains: Each write then needs that webhook. Without it, a loop can fill etcd before an alert fires.
+    remains: Each write then needs that webhook. Without it, a loop can fill etcd before an alert fires; we tested that only with a lowered quota.
     runs: [etcd-quota-brownout, revision-growth, update-rate-limit, own-api-server, full-disk]
 
   - risk: One large kind keeps the API server in a crash loop
@@ -89,7 +89,7 @@ risks:
   - risk: A slow disk stalls etcd
     severity: major
     harm: Requests take seconds, and controllers can lose their Leases.
-    from: With 120 IOPS, etcd could not keep up with 100 writes/s. With 500, one large compaction delayed writes for seconds. Losing a Lease took 120 IOPS and 160 writers of 500 kB.
+    from: With 120 IOPS, etcd could not keep up with 100 writes/s. With 500, one large compaction delayed writes for seconds. Losing a Lease took 120 IOPS and 160 writers of ConfigMaps of 500 kB.
     warning: Alert `EtcdSlow`, but not for a short stall.
     remedy: A disk with 3,000 IOPS. A small priority level for large writes protects the Leases.
     remains: We tested 3,000 IOPS only with small compactions. On a managed cluster, the provider chooses the disk.
@@ -120,7 +120,34 @@ risks:
     warning: No warning. Once clients send the resourceVersion, the alert `UpdatesConflict` shows contention.
     remedy: Send patches with the resourceVersion, and retry with backoff; client-go's default gives up in bursts. Use the unique value as the name. Set finalizers at creation.
     remains: Only one value can be unique. One race between finalizers and deletes has no remedy.
-    runs: [conflict-rate, old-client-erases, uniqueness-race, finalizer-race, stale-cache-delete]
+    runs: [conflict-rate, old-client-erases, uniqueness-race, finalizer-race]
+
+  - risk: An archiver loses changes, or stores duplicates
+    severity: major
+    harm: The archive is wrong, and the original is deleted.
+    from: You prune finished objects, which most applications must do to keep etcd small.
+    warning: No warning.
+    remedy: Archive first, under the object's UID. Then delete it, with its UID and resourceVersion as preconditions.
+    remains: An object with a finalizer can change after its DELETE. A pruned name can be used again.
+    runs: [retention]
+
+  - risk: A reference names an object that was deleted
+    severity: major
+    harm: Orders lose their customer, or with an owner reference, are deleted with it.
+    from: Objects refer to others that can be deleted.
+    warning: No warning.
+    remedy: A webhook that checks the reference, and a finalizer that waits for a minute before it looks for references.
+    remains: That relies on timing, and a deletion cannot be undone. Without the wait, the race stays.
+    runs: [references]
+
+  - risk: A controller acts on a stale read, or repeats an action
+    severity: major
+    harm: It deletes an object that is in use, or handles a change twice, such as a payment.
+    from: A controller decides from its cache, or fails between an action and the write that records it.
+    warning: No warning. `kab run suite:operator` gives your operator a stale cache, and kills it at each write.
+    remedy: "Send the cached resourceVersion as a precondition. Not tested: give each action outside the cluster a key, so that a second one does nothing."
+    remains: We measured a wrong delete after a stale read, and repeats after a change of leader. We did not measure a repeat that a stale read causes.
+    runs: [stale-cache-delete, no-consumer-semantics]
 
   - risk: Access is broader, and lasts longer, than you intend
     severity: major
@@ -132,6 +159,15 @@ risks:
     remedy: A namespace and a narrow role for each tenant, with its account elsewhere. A policy on owner references. No namespace in references.
     remains: An account that may patch can read. Open watches outlast a revocation. RBAC cannot decide by an object's content.
     runs: [indirect-access, confused-controller, rbac-leak, cluster-admin-operator, revocation-latency]
+
+  - risk: RBAC cannot show end users only their own objects
+    severity: major
+    harm: Users cannot list their objects, or read those of others.
+    from: Many users share a namespace.
+    warning: No warning.
+    remedy: A gateway that filters, or a namespace for each user. No ClusterRoleBinding for each user.
+    remains: Each page of a gateway scans all objects, and one forgotten filter exposes them. The API sorts only by name.
+    runs: [end-users]
 
   - risk: Deleted data stay on disk
     severity: major
@@ -169,6 +205,15 @@ risks:
     remains: An informer's results can be stale. The API has no sorting and no joins.
     runs: [no-index-no-join, tenant-against-tenant]
 
+  - risk: The application's own informers need memory for all objects
+    severity: major
+    harm: Each replica grows with the data, and can be killed for lack of memory.
+    from: A controller or a gateway caches a large kind. An informer in Rust needed 3.7 KiB for each object of 500 B.
+    warning: No warning. The calculator leaves this memory out.
+    remedy: "Not tested for the client: watch only a share of the objects or only their metadata, and prune old ones."
+    remains: We measured neither an informer in Go, nor the peak while it lists again, nor a kill.
+    runs: [no-index-no-join]
+
   - risk: Writes overload the API server
     severity: minor
     harm: Requests wait or fail.
@@ -186,7 +231,7 @@ alternatives:
     measured: Mostly. The reports show PostgreSQL and NATS beside Kubernetes, but no application with both stores.
   - name: Keep the custom resources, and copy them to SQL
     removes: The scans. If you then delete finished objects, etcd and the API server hold less.
-    measured: No. The copy can miss changes, as any subscriber can.
+    measured: Only the pruning, in `retention`. A copy that a watch fills can miss changes, as any subscriber can.
   - name: A control plane of the application's own
     removes: None. But a full etcd or a crash loop no longer harms other workloads, and you set the quota, the memory and the flags.
     measured: In part. kab's provider `local` is one, without nodes. kcp and vcluster were not tested.

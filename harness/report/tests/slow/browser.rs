@@ -95,6 +95,7 @@ fn pages_fit_a_phone_and_load_no_external_resources() {
         "lost/report.html",
         "history.html",
         FRONT_PAGE,
+        &FRONT_PAGE.replace("index.html", "results.html"),
         &FRONT_PAGE.replace("index.html", "risks.html"),
     ] {
         let page = dir.path().join(name);
@@ -111,7 +112,18 @@ fn pages_fit_a_phone_and_load_no_external_resources() {
 
 #[needs(chromium)]
 #[test]
-fn the_register_prints_on_two_pages() {
+fn the_anchors_of_the_tables_lead_from_the_article_to_their_page() {
+    let probe = r#"<!DOCTYPE html><pre></pre>
+        <iframe src="PAGE#case"></iframe><iframe src="PAGE#needs"></iframe><iframe src="PAGE#watch-storm"></iframe>
+        <script>onload = () => document.querySelector('pre').textContent = JSON.stringify(Array.from(frames, ({ location, document }) =>
+          [location.pathname.split('/').pop(), document.querySelector(location.hash)?.id].join(' ')));</script>"#;
+    let (targets, _): (Vec<String>, _) = run_probe(&chromium(), probe, Path::new(FRONT_PAGE));
+    assert_eq!(targets, ["index.html case", "results.html needs", "results.html watch-storm"]);
+}
+
+#[needs(chromium)]
+#[test]
+fn the_register_prints_on_three_pages() {
     let dir = visible_folder();
     let pdf = dir.path().join("risks.pdf");
     let mut command = headless(&chromium(), dir.path());
@@ -121,7 +133,7 @@ fn the_register_prints_on_two_pages() {
         .output()
         .unwrap();
     let pdf = String::from_utf8_lossy(&std::fs::read(pdf).unwrap()).into_owned();
-    assert_eq!(pdf.matches("/Type /Page\n").count(), 2);
+    assert_eq!(pdf.matches("/Type /Page\n").count(), 3);
 }
 
 #[needs(chromium)]

@@ -28,7 +28,7 @@ fn says(page: &str, text: &str) -> bool {
 #[test]
 fn each_page_says_that_the_machine_was_too_small_only_where_it_was() {
     let says = |page: &str| says(&format!("published/{page}"), "machine was too small");
-    assert!(["README.md", "index.html", "design-writes/report.md"].into_iter().all(says));
+    assert!(["results.md", "results.html", "design-writes/report.md"].into_iter().all(says));
     assert!(!says("design-size/report.md"));
 }
 

@@ -1,4 +1,4 @@
-//! Holds `suite:sizes` to the published calculator.
+//! Holds the limit in the answer, and `suite:sizes`, to the published calculator.
 
 use std::path::Path;
 
@@ -11,16 +11,23 @@ use super::{answers_of, settings};
 
 #[needs(chromium)]
 #[test]
-fn the_suite_runs_the_last_thousand_objects_that_get_a_yes() {
+fn the_answer_states_and_the_suite_runs_the_last_thousand_objects_that_get_a_yes() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap();
     let suite = list_suite(root.join("scenarios/suites/sizes.yaml").to_str().unwrap()).unwrap();
     let sets = |name: &str| &suite.iter().find(|run| run.name == name).unwrap().sets;
     let model = CostModel::published();
-    for (name, shape) in
-        [("budgets-flat", "one short text"), ("budgets-orders", "order with 20 lines")]
-    {
+    let readme = std::fs::read_to_string(root.join("README.md")).unwrap();
+    let answer = readme.lines().find(|line| line.starts_with("**Only for some")).unwrap();
+    for condition in ["with 4 GB", "10 watchers and 5 writes per second", "priority level"] {
+        assert!(answer.contains(condition), "{condition}");
+    }
+    for (name, shape, noun) in [
+        ("budgets-flat", "one short text", "flat records"),
+        ("budgets-orders", "order with 20 lines", "orders with 20 lines"),
+    ] {
         let objects = sets(name).iter().find_map(|set| set.strip_prefix("objects="));
         let objects: u64 = objects.unwrap().parse().unwrap();
+        assert!(answer.contains(&format!(" {},000 {noun}", objects / 1_000)), "{answer}");
         let sample = model.objects.samples.iter().find(|sample| sample.name == shape).unwrap();
         let Shape { bytes, fields, structure } = sample.shape;
         let inputs = [objects, objects + 1_000].map(|objects| {

@@ -1,0 +1,236 @@
+# The article on the front page of a published suite. Texts are Markdown.
+#
+# A section or a block appears only if the runs pass the tests in its `if`, and those that its placeholders name. Otherwise the
+# page says `unsupported`, and a section keeps only its `topic` and its pictures. Tests are as in needs.yaml.
+# {TEST} is the headline number of the test's cell, {TEST:PATH} a measurement, and {TEST/TEST:PATH} their ratio.
+# {cores} and {version} are the CPU cores and the Kubernetes version of the runs.
+# A link to a file that does not exist becomes plain text.
+
+title: Can Kubernetes be your database?
+
+unsupported: "*A passage is left out here, because the runs of this suite do not support it. [The results](results.md) show what they found.*"
+
+tests:
+  original: { run: three-backends, cell: naive, metIf: { the-full-load-is-served: confirmed } }
+  hardened: { run: three-backends, cell: hardened, metIf: { the-full-load-is-served: confirmed, the-steady-rate-is-held: confirmed } }
+  postgres: { run: three-backends, cell: conventional, metIf: { the-full-load-is-served: confirmed, the-steady-rate-is-held: confirmed } }
+  hardenedKeepsUp: { run: three-backends, cell: hardened, metIf: { notifications-keep-up: confirmed } }
+  originalQueues: { run: three-backends, cell: naive, metIf: { notifications-keep-up: refuted } }
+  postgresQueues: { run: three-backends, cell: conventional, metIf: { notifications-keep-up: refuted } }
+  rate: { run: write-throughput, cell: hardened, metIf: { no-hundred-writes-a-second: refuted } }
+  postgresRate: { run: write-throughput, cell: conventional, metIf: { no-hundred-writes-a-second: refuted } }
+  scan: { run: no-index-no-join, cell: hardened, metIf: { finding-grows-with-the-others: confirmed } }
+  index: { run: no-index-no-join, cell: conventional, metIf: { finding-grows-with-the-others: refuted } }
+  full: { run: etcd-quota-brownout, cell: hardened, metIf: { business-data-stop-the-cluster: confirmed, deleting-does-not-help: confirmed } }
+  quota:
+    run: etcd-quota-brownout
+    cell: hardened-with_remedy=count-and-size-limits
+    metIf: { business-data-stop-the-cluster: refuted, updates-bypass-the-limits: confirmed }
+  budget: { run: update-rate-limit, cell: bare-with_remedy=write-budget, metIf: { updates-fill-etcd: refuted } }
+  storm: { run: watch-storm, cell: bare, metIf: { a-crash-causes-more: confirmed, a-crd-change-causes-one: confirmed } }
+  queued: { run: watch-storm, cell: bare-with_remedy=priority-level, metIf: { a-crash-causes-more: refuted } }
+  streamed: { run: watch-storm, cell: bare-with_remedy=streamed-lists, metIf: { a-crash-causes-more: refuted } }
+  missed: { run: watch-is-not-a-log, cell: hardened, metIf: { changes-are-never-heard-of: confirmed } }
+  admin: { run: rbac-leak, cell: naive, metIf: { more-than-was-meant: confirmed } }
+  narrow: { run: rbac-leak, cell: hardened, metIf: { more-than-was-meant: refuted } }
+  detours: { run: indirect-access, cell: bare, metIf: { detours-work: confirmed } }
+  names: { run: end-users, cell: bare, metIf: { no-list-and-a-leak: confirmed } }
+  gateway: { run: end-users, cell: bare-with_remedy=gateway, metIf: { no-list-and-a-leak: refuted, a-forgotten-check-does-harm: confirmed } }
+  blind: { run: conflict-rate, cell: hardened, metIf: { merge-patches-lose-updates: confirmed, retries-give-up: confirmed } }
+  blindRow: { run: conflict-rate, cell: conventional, metIf: { blind-updates-are-lost-too: confirmed, increments-are-lost: refuted } }
+  versioned: { run: conflict-rate, cell: hardened-with_remedy=version-and-backoff, metIf: { merge-patches-lose-updates: refuted } }
+  orphans: { run: references, cell: bare-with_remedy=both, metIf: { orphans-remain: confirmed } }
+  waited: { run: references, cell: bare-with_remedy=both-and-a-wait, metIf: { orphans-remain: refuted } }
+  archiver: { run: retention, cell: bare-with_remedy=preconditions, metIf: { the-archive-is-wrong: refuted } }
+  restore: { run: cluster-loss, cell: bare, metIf: { exported-data-are-lost: confirmed } }
+  cascade: { run: cascade-delete, cell: bare, metIf: { all-objects-are-deleted: confirmed } }
+
+sections:
+  - id: answer
+    blocks:
+      - text: >-
+          An application can keep its data in Kubernetes custom resources, and then needs no database and no message broker. Should it? We built such an
+          application, overloaded and crashed it with our test tool kab, and compared it with PostgreSQL.
+      - show: answer
+      - text: >-
+          The tests ran Kubernetes {version} on one machine with {cores} CPU cores. The limit above comes from [kab's published runs of these sizes](../../reports/sizes/README.md).
+      - text: >-
+          Kubernetes itself [advises against this](https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/):
+          “Avoid using a Custom Resource as data storage for application, end user, or monitoring data.” This article shows why, and when you can do it anyway.
+          If you already know your numbers, go to [the calculator](#case).
+
+  - id: gain
+    topic: What you gain
+    blocks:
+      - text: >-
+          One CustomResourceDefinition (CRD) gives you a REST API with validation and access control. Clients can *watch* its objects, which means that
+          the API server sends them changes as they happen. You manage the data with `kubectl` and GitOps tools, and you run no server that keeps data.
+      - architectures:
+          title: The path of a write in both architectures
+          legend: [You run this, "The cluster has this, and needs it itself"]
+          columns:
+            - title: Custom resources
+              parts:
+                - { name: Gateway, does: "is your REST API" }
+                - { name: API server and etcd, does: "validate the object with your webhook, and store it", isShared: true }
+                - { name: Watch, does: streams the change from the API server, isShared: true }
+                - { name: Informer, does: notifies your subscribers }
+            - title: Database and broker
+              parts:
+                - { name: Gateway, does: "is your REST API" }
+                - { name: PostgreSQL, does: "validates the row, and stores it" }
+                - { name: Relay and NATS, does: copy the change into a queue }
+                - { name: Consumer, does: notifies your subscribers }
+      - text: >-
+          The price is that your data share the API server and its database, etcd, with everything else in the cluster. If your application overloads
+          either of them, that can also stop deployments and the replacement of failed pods.
+
+  - id: backends
+    topic: Three backends compared
+    if: [original, hardened, postgres]
+    blocks:
+      - text: >-
+          We ran one application on three backends. The *original design* copies the demonstration [k8s-as-backend](https://github.com/crixo/k8s-as-backend),
+          including its defects. The *hardened* backend adds a schema, a quota, narrow roles and retries. The third uses PostgreSQL and the message broker NATS.
+      - speeds:
+          title: Requests per second at full load
+          note: 32 clients send as fast as they can. Each dot is one run, and each bar ends at the median.
+          of: [original, hardened, postgres]
+          groups:
+            - { title: Reads, value: reads.rate.achieved }
+            - { title: Updates, value: updates.rate.achieved }
+            - { title: Creates, value: creates.rate.achieved }
+      - text: >-
+          PostgreSQL served {postgres/hardened:reads.rate.achieved} times as many reads as the hardened backend, and {postgres/hardened:creates.rate.achieved} times as many
+          creates. At a modest 50 creates per second, the median create took {hardened:steady.response.p50} on Kubernetes and {postgres:steady.response.p50} on PostgreSQL.
+      - if: [hardenedKeepsUp, originalQueues, postgresQueues]
+        text: >-
+          [The comparison](three-backends/report.md) favours PostgreSQL in two ways. Only Kubernetes paid for TLS. And at full load, only the hardened backend notified its
+          subscribers as fast as it accepted writes, while the other two left that work for later.
+
+  - id: load
+    topic: Load
+    finding: Writes are limited, and queries have no index
+    if: [rate, postgresRate, scan, index]
+    blocks:
+      - text: >-
+          [We raised the rate of creates](write-throughput/report.md) until one in a hundred took more than a second, or a request failed. The hardened backend reached {rate},
+          and PostgreSQL {postgresRate}, where our client may have been the limit. Each rate lasted only six seconds, so plan for much less. The picture shows a single run.
+      - picture: write-throughput
+      - text: >-
+          The API server does a lot for each write. It checks the client's permissions, decodes and validates the whole object, calls the webhook, and waits for etcd.
+          Reads have another limit, because there is no index on your fields. [To find ten objects among 50,000](no-index-no-join/report.md), the API server looked at all of them, and
+          took {scan}. PostgreSQL took {index}.
+      - text: >-
+          **What to do.** Read objects by their name. Keep data that change often, such as counters and positions, in a database.
+
+  - id: etcd
+    topic: etcd size limits
+    finding: A full etcd stops the writes of the whole cluster
+    if: [full, quota, budget]
+    blocks:
+      - text: >-
+          etcd holds 2 GiB by default. We lowered that to 32 MiB, and [let the application fill it](etcd-quota-brownout/report.md). etcd then rejected the
+          application's writes, and also {full} Lease renewals, which are the heartbeats of nodes and controllers.
+      - picture: etcd-quota-brownout
+      - text: >-
+          The cause is that etcd has one quota for all its data. When it is full, it raises an alarm and stops accepting creates and updates. Deleting objects
+          did not end the outage. An administrator had to shrink etcd's file and clear the alarm, and on a managed cluster only the provider can do that.
+      - text: >-
+          **What to do.** Limit the number of objects with a ResourceQuota, and their size in the CRD. That stopped the creates in time, but it did not stop a client that
+          updates in a loop, because etcd keeps old versions for up to ten minutes. Against that, you need [a webhook that limits each tenant's writes](update-rate-limit/report.md).
+      - if: [archiver]
+        text: >-
+          To stay below the quota, move finished objects to an archive. [That lost nothing](retention/report.md) if we copied each object first, and deleted it only if it had not changed since.
+
+  - id: watches
+    topic: Watch storms
+    finding: After a crash, the watchers can crash the API server again
+    if: [storm, queued, streamed]
+    blocks:
+      - text: >-
+          We stored only 20 MB of objects, let 50 clients watch them, and [crashed the API server once](watch-storm/report.md). After its restart, it ran out of its 4 GiB of memory.
+          Adding a field to the CRD had the same effect as the crash.
+      - picture: watch-storm
+      - text: >-
+          A watcher that cannot continue where it stopped must load all objects again, and after a restart, all watchers do so at once. The API server prepares a copy for each of them.
+          Objects with many nested fields need far more memory than their size in JSON suggests. If the server is killed for that, the next restart begins the next storm.
+      - text: >-
+          **What to do.** Give these requests a *priority level*, which lets the API server run only a few of them at a time. With it, the server survived, as the picture shows.
+          It also survived if all clients streamed the objects, as Kubernetes' Go client does since version 1.35, instead of loading them in one response.
+          Do not rely on that alone, because clients can fall back to the old way while the server starts.
+      - if: [missed]
+        text: >-
+          A watch is also no message queue. [A subscriber that was offline during a restart](watch-is-not-a-log/report.md) got the current objects, but never heard of the deletes and updates in between.
+
+  - id: access
+    topic: RBAC leaks
+    finding: Access control ends at the namespace
+    if: [admin, narrow, detours]
+    blocks:
+      - text: >-
+          The original design gives its application an administrator's role in its namespace. [We tried every kind of request](rbac-leak/report.md), and found {admin:own.leaks} permissions that
+          the application did not need. A role with only the kinds and verbs that it uses removed all of them.
+      - picture: rbac-leak
+      - text: >-
+          But a narrow role is not enough. A developer who could deploy in the same namespace [acted as the application, and read its data](indirect-access/report.md).
+          And RBAC decides by namespace, kind and name, but never by content, so it has no rule such as “only the customer may read this order”.
+      - if: [names, gateway]
+        text: >-
+          That matters [if you have end users](end-users/report.md). A user whose role named her orders could not list them, because RBAC allows a whole list or none of it. A gateway that filters for her worked,
+          but without its filter, it returned the orders of all users.
+      - text: >-
+          **What to do.** Give each tenant a namespace and a narrow role, and keep the application's account where developers cannot deploy. Serve end users through a gateway, unless each can have a namespace.
+
+  - id: conflicts
+    topic: Conflict rates
+    finding: Concurrent writers can lose updates without an error
+    if: [blind, blindRow, versioned]
+    blocks:
+      - text: >-
+          [Sixteen clients each read a counter, added one, and wrote it back](conflict-rate/report.md). The API server acknowledged their writes, but {blind:mergePatch.lost} of {blind:mergePatch.acknowledged} were lost,
+          because each client overwrote what others had written since its read.
+      - picture: conflict-rate
+      - text: >-
+          PostgreSQL lost updates in the same way. The difference is that it can also add to a number in one step, and then it lost none. The API server cannot do that, and it cannot change two objects in one step either.
+      - if: [orphans, waited]
+        text: >-
+          So it has no foreign keys. When we [deleted customers while their orders were being created](references/report.md), orders without a customer remained. That happened although
+          a webhook looked for the customer of each new order, and a controller looked for orders before each deletion.
+          When each deletion also waited for a minute, we found none, but that relies on timing.
+      - text: >-
+          **What to do.** Send the `resourceVersion` that you read with each write, so that the API server rejects an outdated one. Then retry with growing pauses, because
+          the Go client's `RetryOnConflict` with its default pauses gave up in bursts. Even then, expect that a few updates fail. Keep data that must change together in one object.
+
+  - id: choice
+    topic: A database, or custom resources?
+    blocks:
+      - text: "**Use a database if you need any of these,** and keep only configuration in custom resources:"
+      - show: unmetNeeds
+      - text: >-
+          **Otherwise, start from [the recommended design](../../docs/design.md).** That is a set of manifests that you copy for your own application, and not one of the three backends above. It has the quota, the
+          size limits, the priority level and the narrow role from this article. In a shared cluster, add the webhook that limits writes.
+          Its page links to the tests behind its rules.
+      - if: [cascade, restore]
+        text: >-
+          You also need a backup outside the cluster, because the data do not outlive it. Practise the restore, because [one with kubectl alone lost objects](cluster-loss/report.md).
+          And [deleting the CRD deletes all its objects](cascade-delete/report.md), so the design has a policy that rejects this.
+      - text: >-
+          Your next step is to enter your numbers in the calculator. It predicts whether they fit, and gives you a command that tests the prediction on your machine.
+          For a review, [the risk register](findings.md) lists each risk with its warning sign and its remedy.
+
+  - id: case
+    topic: Your case
+    blocks:
+      - show: calculator
+
+  - id: limits
+    topic: What these tests cannot tell you
+    blocks:
+      - text: |-
+          - **They ran on no managed cluster** such as EKS, GKE or AKS. Clients and servers shared one machine, so your rates will differ.
+          - **They show what can happen, and not how often.** We provoked each fault and each race.
+          - **They are short.** The loads in this article last seconds or minutes, so they say nothing about weeks of operation.
+          - **Figures vary between runs.** Each report says whether it is from one run or the median of several.
+      - text: >-
+          [All results](results.md) has the tables behind this article, and links to every report. [The method](method.md) says how we measured.

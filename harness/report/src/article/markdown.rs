@@ -1,0 +1,56 @@
+//! Renders the article as `README.md`, with its charts as SVG files.
+
+use std::fmt::Write as _;
+
+use super::{Article, Block, title};
+use crate::display::markdown::{escape, render};
+use crate::output::markdown::picture;
+use crate::page::PICTURE_FILE;
+use crate::plot;
+
+const NO_CALCULATOR: &str = "GitHub cannot run the calculator. Download [index.html](index.html), or clone the repository, and open \
+    that file in a browser. It works offline.";
+
+pub(super) fn files(article: &Article<'_>) -> Vec<(&'static str, String)> {
+    let mut files = vec![("README.md", render(|out| write(out, article)))];
+    for block in article.sections.iter().flat_map(|section| &section.blocks) {
+        if let Block::Chart(name, figure) = block {
+            let drawing = figure.plot.file.as_ref().unwrap_or(&figure.plot.wide);
+            files.push((
+                name,
+                plot::file(&figure.title, ["", &figure.caption], &figure.legend, drawing),
+            ));
+        }
+    }
+    files
+}
+
+fn write(out: &mut String, article: &Article<'_>) -> std::fmt::Result {
+    writeln!(out, "# {}", title())?;
+    for section in &article.sections {
+        match section.finding {
+            Some(finding) => writeln!(out, "\n## {}: {finding}", section.topic)?,
+            None if section.topic.is_empty() => {}
+            None => writeln!(out, "\n## {}", section.topic)?,
+        }
+        for block in &section.blocks {
+            match block {
+                // GitHub derives an anchor from its heading.
+                Block::Text(text) => {
+                    writeln!(out, "\n{}", text.replace("](#case)", "](#your-case)"))?;
+                }
+                Block::Answer(answer) => {
+                    writeln!(out, "\n**{}** {}", escape(&answer.verdict), escape(&answer.reason))?;
+                }
+                Block::Picture(run, shown) => {
+                    picture(out, shown, &format!("{run}/{PICTURE_FILE}"))?;
+                }
+                Block::Chart(name, figure) => {
+                    writeln!(out, "\n![{}]({name})", escape(&figure.title))?;
+                }
+                Block::Calculator => writeln!(out, "\n{NO_CALCULATOR}")?,
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,70 @@
+//! Changes stored runs, and checks which passages remain.
+
+use std::sync::LazyLock;
+
+use kab_evidence::record::Verdict;
+
+use super::*;
+use crate::publish::Publication;
+
+static FROZEN: LazyLock<(Matrix, Vec<RunResults>)> = LazyLock::new(|| {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/frozen/published");
+    let publication = Publication::read(&folder).unwrap().unwrap();
+    let runs = publication.results(kab_verdict::reevaluate);
+    let pages = tempfile::tempdir().unwrap();
+    (publication.write(pages.path(), kab_verdict::reevaluate).unwrap(), runs)
+});
+
+/// Returns the Markdown and the HTML, after `change` of the run `watch-storm`.
+fn pages(change: fn(&mut RunResults)) -> Vec<String> {
+    let (matrix, mut runs) = FROZEN.clone();
+    change(runs.iter_mut().find(|run| run.name == "watch-storm").unwrap());
+    let files = Article::new(&matrix, &runs, Path::new("/no/such/folder")).files().unwrap();
+    let pages = files.into_iter().filter(|(name, _)| ["README.md", "index.html"].contains(name));
+    pages.map(|(_, text)| text).collect()
+}
+
+#[test]
+fn a_finding_is_told_only_if_its_run_shows_it() {
+    let tells = |page: &String| {
+        ["can crash the API server again", "ran out of its 4 GiB", "A full etcd stops"]
+            .map(|words| page.contains(words))
+    };
+    let unchanged = pages(|_| ());
+    assert!(unchanged.iter().map(tells).eq([[true; 3]; 2]));
+    let changes: [fn(&mut RunResults); 3] = [
+        |run| run.record.verdicts.iter_mut().for_each(|found| found.verdict = Verdict::Refuted),
+        |run| {
+            run.record.verdicts.iter_mut().for_each(|found| found.verdict = Verdict::Inconclusive);
+        },
+        |run| run.record.scenario.set.push("cluster.memory.limit=1GiB".to_owned()),
+    ];
+    for change in changes {
+        let changed = pages(change);
+        assert!(changed.iter().map(tells).eq([[false, false, true]; 2]));
+        let gaps = |page: &str| page.matches("A passage is left out").count();
+        assert_eq!(gaps(&changed[0]), gaps(&unchanged[0]) + 1);
+    }
+}
+
+#[test]
+fn the_figures_are_those_of_the_runs_and_no_link_leaves_a_folder_outside_the_repository() {
+    for page in pages(|_| ()) {
+        assert!(page.contains("served 9.7 times as many reads"));
+        assert!(page.contains("ran Kubernetes 1.37.3 on one machine with 2 CPU cores"));
+        assert!(page.contains("start from the recommended design") && !page.contains("../../docs"));
+    }
+}
+
+#[test]
+fn another_answer_or_a_missing_family_gets_no_article() {
+    let (matrix, runs) = &*FROZEN;
+    assert!(suits(matrix, runs));
+    let mut loses_writes = matrix.clone();
+    loses_writes.needs.iter_mut().find(|need| need.id == "durability").unwrap().support =
+        Support::No;
+    assert!(!suits(&loses_writes, runs));
+    let mut smaller = matrix.clone();
+    smaller.parts.iter_mut().for_each(|part| part.rows.retain(|row| row.name != "rbac-leak"));
+    assert!(!suits(&smaller, runs));
+}

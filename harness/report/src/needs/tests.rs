@@ -50,6 +50,7 @@ fn set_verdicts(runs: &mut [RunResults], name: &str, test: &Test, met: Option<bo
             Some(met) if met == (*expected == Verdict::Confirmed) => Verdict::Confirmed,
             Some(_) => Verdict::Refuted,
         };
+        found.rounds.fill(Some(found.verdict));
     }
 }
 

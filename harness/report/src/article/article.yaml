@@ -161,7 +161,7 @@ sections:
           Do not rely on that alone, because clients can fall back to the old way while the server starts.
       - if: [missed]
         text: >-
-          A watch is also no message queue. [A subscriber that was offline during a restart](watch-is-not-a-log/report.md) got the current objects, but never heard of the deletes and updates in between.
+          A watch is also no message queue. [A subscriber that was offline during a restart](watch-is-not-a-log/report.md) got the current objects, but missed the deletes and updates in between.
 
   - id: access
     topic: RBAC leaks

@@ -93,6 +93,7 @@ spec:
       - { label: "Other reads with 2,000 users", value: manyOther.attempts / 4, for: { conventional: rowManyOther.repeated / 4 } }
       - { label: Other reads while the users load 10 pages per second, value: busyOther.attempts / 4 }
       - { label: Other reads if each user has a ClusterRoleBinding, value: globalOther.attempts / 4 }
+      - { label: "Other reads with 10,000 ClusterRoleBindings", value: moreOther.attempts / 4 }
   tier: nightly
   systems: [bare, conventional]
   entity:
@@ -262,8 +263,10 @@ spec:
     - name: globalBindings
       systems: *bare
       arms: [problem]
-      apply: { count: 2000, inFlight: 16, manifests: [{ <<: *user, kind: ClusterRoleBinding, roleRef: *role }] }
+      apply: &global { count: 2000, inFlight: 16, manifests: [{ <<: *user, kind: ClusterRoleBinding, roleRef: *role }] }
     - { name: globalOther, systems: *bare, arms: [problem], request: *other }
+    - { name: moreBindings, systems: *bare, arms: [problem], apply: { <<: *global, first: 2000, count: 8000 } }
+    - { name: moreOther, systems: *bare, arms: [problem], request: *other }
 
     # As is usual, the application has one role, and sets the user for each transaction.
     - name: table
@@ -371,14 +374,13 @@ spec:
     - id: cluster-bindings-slow-down-others
       systems: *bare
       arms: [problem]
-      chance: true
-      statement: With a ClusterRoleBinding for each user, another application loses more than a quarter of its reads per second.
-      otherwise: With a ClusterRoleBinding for each user, another application keeps at least three quarters of its reads per second.
+      statement: With 10,000 ClusterRoleBindings, another application loses more than a quarter of its reads per second.
+      otherwise: With 10,000 ClusterRoleBindings, another application keeps at least three quarters of its reads per second.
       problem: confirmed
-      needs: [host.backgroundCores < 0.3, host.steal < 0.1, globalOther.outcomes.applied == globalOther.attempts]
-      confirmed: globalOther.attempts * 4 < manyOther.attempts * 3
-      refuted: globalOther.attempts * 4 >= manyOther.attempts * 3
-      threshold: RBAC searches the ClusterRoleBindings for each request, but only the RoleBindings of the request's namespace. With 2,000 bindings, the loss is near the threshold, so the verdict can vary.
+      needs: [host.backgroundCores < 0.3, host.steal < 0.1, globalOther.outcomes.applied + moreOther.outcomes.applied == globalOther.attempts + moreOther.attempts]
+      confirmed: moreOther.attempts * 4 < manyOther.attempts * 3
+      refuted: moreOther.attempts * 4 >= manyOther.attempts * 3
+      threshold: RBAC searches the ClusterRoleBindings for each request, but only the RoleBindings of the request's namespace. The picture also shows 2,000 bindings, whose cost is too near a quarter for a steady verdict.
 
     - id: the-design-serves-a-crowd
       systems: *bare

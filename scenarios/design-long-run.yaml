@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/scenario.schema.json
-# This runs for a day:
+# This runs for a day. See reports/long-run.md for the memory and the disk that it needs.
 #   kab run design-long-run --set between=1395m
 apiVersion: kab.dev/v1alpha1
 kind: Scenario
@@ -16,7 +16,11 @@ spec:
   headline: { what: "size of etcd's file at the end", value: late.server.db.size, better: lower }
   picture:
     shows: Clients create, update and read orders without a pause, on Kubernetes with the recommended design.
-    note: The claims compare the two marked periods. Each point of the p99 covers up to a minute, or more in a run of several hours.
+    note: >-
+      The claims compare the two marked periods. They use every reading, so their peak memory can be above the line.
+      Each point of the p99 covers up to a minute, or more in a run of several hours.
+    setups:
+      - { label: At the end, says: "{left.count} orders, and etcd's file has {headline}" }
     timeline:
       during: &loads [warmUp, early, middle, late]
       phases: [{ label: early, steps: [early] }, { label: late, steps: [late] }]
@@ -129,15 +133,15 @@ spec:
       threshold: A few stalls decide a p99, so a smaller change can be noise.
 
     - id: the-prediction-holds
-      statement: etcd's file and the API server's memory stay within 1.5 times the calculator's prediction for 5,000 orders, which is 60 MB and 530 MB.
-      otherwise: etcd's file or the API server's memory exceeds 1.5 times the calculator's prediction for 5,000 orders, which is 60 MB and 530 MB.
+      statement: etcd's file and the API server's memory stay within 1.5 times the calculator's prediction for 5,000 orders, which is 57 MiB and 505 MiB.
+      otherwise: etcd's file or the API server's memory exceeds 1.5 times the calculator's prediction for 5,000 orders, which is 57 MiB and 505 MiB.
       problem: refuted
       confirmed: server.db.size <= 90000000 && server.apiserver.residentPeak <= 795000000
       refuted: server.db.size > 90000000 || server.apiserver.residentPeak > 795000000
       shows: { what: peak memory of the API server, value: server.apiserver.residentPeak }
       threshold: >-
         We wrote the prediction down before the first run. It is for 40 writes/s and 10 watchers, and the calculator itself allows for a factor of 1.5.
-        For the 23,000 orders and 30 writes/s of half an hour without pruning, it predicted 85 MB and 860 MB.
+        For the 23,000 orders and 30 writes/s of half an hour without pruning, it predicted 81 MiB and 820 MiB.
 
     - id: no-change-is-missed
       statement: Each watcher receives every change.

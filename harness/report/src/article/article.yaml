@@ -30,6 +30,7 @@ tests:
   storm: { run: watch-storm, cell: bare, metIf: { a-crash-causes-more: confirmed, a-crd-change-causes-one: confirmed } }
   queued: { run: watch-storm, cell: bare-with_remedy=priority-level, metIf: { a-crash-causes-more: refuted } }
   streamed: { run: watch-storm, cell: bare-with_remedy=streamed-lists, metIf: { a-crash-causes-more: refuted } }
+  rolling: { run: rolling-restart-storm, cell: bare, metIf: { a-server-runs-out: confirmed } }
   missed: { run: watch-is-not-a-log, cell: hardened, metIf: { changes-are-never-heard-of: confirmed } }
   admin: { run: rbac-leak, cell: naive, metIf: { more-than-was-meant: confirmed } }
   narrow: { run: rbac-leak, cell: hardened, metIf: { more-than-was-meant: refuted } }
@@ -54,6 +55,7 @@ sections:
       - show: answer
       - text: >-
           The tests ran Kubernetes {version} on one machine with {cores} CPU cores. The limit above comes from [kab's published runs of these sizes](../../reports/sizes/README.md).
+          So few megabytes can be too many, because the API server keeps every object in memory, where it needs many times its size in JSON.
       - text: >-
           Kubernetes itself [advises against this](https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/):
           “Avoid using a Custom Resource as data storage for application, end user, or monitoring data.” This article shows why, and when you can do it anyway.
@@ -91,7 +93,7 @@ sections:
     blocks:
       - text: >-
           We ran one application on three backends. The *original design* copies the demonstration [k8s-as-backend](https://github.com/crixo/k8s-as-backend),
-          including its defects. The *hardened* backend adds a schema, a quota, narrow roles and retries. The third uses PostgreSQL and the message broker NATS.
+          including its defects. The *hardened* backend adds a schema, a quota, narrow roles and retries. Both call a webhook to validate each write. The third uses PostgreSQL and the message broker NATS.
       - speeds:
           title: Requests per second at full load
           note: 32 clients send as fast as they can. Each dot is one run, and each bar ends at the median.
@@ -105,7 +107,7 @@ sections:
           creates. At a modest 50 creates per second, the median create took {hardened:steady.response.p50} on Kubernetes and {postgres:steady.response.p50} on PostgreSQL.
       - if: [hardenedKeepsUp, originalQueues, postgresQueues]
         text: >-
-          [The comparison](three-backends/report.md) favours PostgreSQL in two ways. Only Kubernetes paid for TLS. And at full load, only the hardened backend notified its
+          [The comparison](three-backends/report.md) favours PostgreSQL in two ways. Only Kubernetes paid for TLS and for the call of a webhook. And at full load, only the hardened backend notified its
           subscribers as fast as it accepted writes, while the other two left that work for later.
 
   - id: load
@@ -115,7 +117,7 @@ sections:
     blocks:
       - text: >-
           [We raised the rate of creates](write-throughput/report.md) until one in a hundred took more than a second, or a request failed. The hardened backend reached {rate},
-          and PostgreSQL {postgresRate}, where our client may have been the limit. Each rate lasted only six seconds, so plan for much less. The picture shows a single run.
+          and PostgreSQL {postgresRate}, where our client may have been the limit. Each rate lasted only six seconds, so plan for much less. Brackets give the range of repeated runs, and the picture shows a single run.
       - picture: write-throughput
       - text: >-
           The API server does a lot for each write. It checks the client's permissions, decodes and validates the whole object, calls the webhook, and waits for etcd.
@@ -155,9 +157,12 @@ sections:
       - text: >-
           A watcher that cannot continue where it stopped must load all objects again, and after a restart, all watchers do so at once. The API server prepares a copy for each of them.
           Objects with many nested fields need far more memory than their size in JSON suggests. If the server is killed for that, the next restart begins the next storm.
+      - if: [rolling]
+        text: >-
+          A second API server does not rule this out. [When we restarted two servers in turn](rolling-restart-storm/report.md), all watchers moved to one of them, and it ran out of memory.
       - text: >-
-          **What to do.** Give these requests a *priority level*, which lets the API server run only a few of them at a time. With it, the server survived, as the picture shows.
-          It also survived if all clients streamed the objects, as Kubernetes' Go client does since version 1.35, instead of loading them in one response.
+          **What to do.** Give these requests a *priority level*, which lets the API server run only a few of them at a time. With it, the server survived, as the picture shows,
+          but you must still keep to the limit at the top of this page. The server also survived if all clients streamed the objects, as Kubernetes' Go client does since version 1.35, instead of loading them in one response.
           Do not rely on that alone, because clients can fall back to the old way while the server starts.
       - if: [missed]
         text: >-
@@ -188,7 +193,7 @@ sections:
     if: [blind, blindRow, versioned]
     blocks:
       - text: >-
-          [Sixteen clients each read a counter, added one, and wrote it back](conflict-rate/report.md). The API server acknowledged their writes, but {blind:mergePatch.lost} of {blind:mergePatch.acknowledged} were lost,
+          [Sixteen clients each read a counter, added one, and wrote it back](conflict-rate/report.md) with a PATCH. The API server acknowledged their writes, but {blind:mergePatch.lost} of {blind:mergePatch.acknowledged} were lost,
           because each client overwrote what others had written since its read.
       - picture: conflict-rate
       - text: >-
@@ -210,7 +215,7 @@ sections:
       - text: >-
           **Otherwise, start from [the recommended design](../../docs/design.md).** That is a set of manifests that you copy for your own application, and not one of the three backends above. It has the quota, the
           size limits, the priority level and the narrow role from this article. In a shared cluster, add the webhook that limits writes.
-          Its page links to the tests behind its rules.
+          Its page links to the tests behind its rules, and to the loads that it carried.
       - if: [cascade, restore]
         text: >-
           You also need a backup outside the cluster, because the data do not outlive it. Practise the restore, because [one with kubectl alone lost objects](cluster-loss/report.md).
@@ -230,7 +235,7 @@ sections:
       - text: |-
           - **They ran on no managed cluster** such as EKS, GKE or AKS. Clients and servers shared one machine, so your rates will differ.
           - **They show what can happen, and not how often.** We provoked each fault and each race.
-          - **They are short.** The loads in this article last seconds or minutes, so they say nothing about weeks of operation.
+          - **They are short.** The loads in this article last seconds or minutes. [kab's longest published run](../../reports/long-run.md) lasts 90 minutes, which says nothing about weeks of operation.
           - **Figures vary between runs.** Each report says whether it is from one run or the median of several.
       - text: >-
           [All results](results.md) has the tables behind this article, and links to every report. [The method](method.md) says how we measured.

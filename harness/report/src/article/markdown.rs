@@ -40,7 +40,8 @@ fn write(out: &mut String, article: &Article<'_>) -> std::fmt::Result {
                     writeln!(out, "\n{}", text.replace("](#case)", "](#your-case)"))?;
                 }
                 Block::Answer(answer) => {
-                    writeln!(out, "\n**{}** {}", escape(&answer.verdict), escape(&answer.reason))?;
+                    let paragraphs: Vec<_> = answer.reason.lines().map(escape).collect();
+                    writeln!(out, "\n**{}** {}", escape(&answer.verdict), paragraphs.join("\n\n"))?;
                 }
                 Block::Picture(run, shown) => {
                     picture(out, shown, &format!("{run}/{PICTURE_FILE}"))?;

@@ -57,6 +57,15 @@ fn the_figures_are_those_of_the_runs_and_no_link_leaves_a_folder_outside_the_rep
 }
 
 #[test]
+fn the_answer_has_paragraphs_and_each_panel_of_a_picture_names_its_number() {
+    let [markdown, html]: [String; 2] = pages(|_| ()).try_into().unwrap();
+    assert!(markdown.contains("did not recover.\n\nThese tests had"));
+    assert!(html.contains("did not recover.</p><p>These tests had"));
+    assert!(html.contains("✓ kills for lack of memory after one crash: 0"));
+    assert!(html.contains("Memory of the API server highest point: "));
+}
+
+#[test]
 fn another_answer_or_a_missing_family_gets_no_article() {
     let (matrix, runs) = &*FROZEN;
     assert!(suits(matrix, runs));

@@ -138,7 +138,7 @@ pub(super) struct Answers {
 pub struct Answer {
     /// One sentence, shown in bold.
     pub verdict: String,
-    /// Empty if the verdict needs no explanation.
+    /// Each line is a paragraph. Empty if the verdict needs no explanation.
     pub reason: String,
 }
 

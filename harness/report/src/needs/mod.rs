@@ -174,7 +174,7 @@ pub(crate) fn answer(results: &[NeedResult]) -> Answer {
         texts.yes.clone()
     };
     if !unmet.is_empty() && basic(Support::NotTested).is_empty() {
-        answer.reason = format!("{} {}", texts.suited, answer.reason);
+        answer.reason = format!("{}\n{}", texts.suited, answer.reason);
     }
     let self_managed = names(&|need| !need.managed);
     if !self_managed.is_empty() {

@@ -258,5 +258,5 @@ fn peaks(lines: &[Line], unit: Unit) -> Vec<String> {
         Unit::Seconds => Nanos::from_seconds(value).to_string(),
         Unit::Bytes => byte_size(Nanos::from_seconds(value / 1e9).0.unsigned_abs()),
     };
-    lines.iter().map(|line| format!("{} at most {}", line.name, text(peak(line)))).collect()
+    lines.iter().map(|line| format!("{} reaches {}", line.name, text(peak(line)))).collect()
 }

@@ -36,14 +36,11 @@ pub(super) fn of(
             panel.tone = Some(tone);
             let what = evaluation.risk.as_ref().and_then(|risk| risk.headline.as_ref());
             if let Some((number, what)) = number.zip(what).filter(|_| panel.result.is_empty()) {
-                panel.result = match panels.is_empty() {
-                    true => format!("{}: {}", what.replace('`', ""), rough(number)),
-                    false => rough(number),
-                };
+                panel.result = format!("{}: {}", what.replace('`', ""), rough(number));
             }
             if one.is_reduced(evaluation) {
                 panel.tone = None;
-                panel.result = format!("↓ a smaller problem: {}", panel.result);
+                panel.result = format!("↓ a smaller problem, {}", panel.result);
             }
         }
         panels.push(panel);

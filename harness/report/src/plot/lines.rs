@@ -92,7 +92,7 @@ fn draw(frame: &mut Frame<'_>, line: &Line, paint: Paint, unit: Unit) {
     let points = line.points.iter().map(|(at, value)| (at.seconds(), *value));
     let points: Vec<_> = points.filter(|(at, _)| *at >= 0.0).collect();
     let max = line.points.iter().map(|(_, value)| *value).fold(0.0, f64::max);
-    let title = format!("{}: at most {}", line.name, formatted(max, unit));
+    let title = format!("{}: highest point {}", line.name, formatted(max, unit));
     let mut steps: Vec<f64> = points.windows(2).map(|pair| pair[1].0 - pair[0].0).collect();
     steps.sort_by(f64::total_cmp);
     let median_interval = steps.get(steps.len() / 2).copied().unwrap_or(0.0);

@@ -21,7 +21,8 @@ pub(super) fn summary(readings: &Readings) -> Vec<Span> {
         Readings::Level { is_stepped: true, .. } => Vec::new(),
         Readings::Level { unit, lines, .. } => {
             let max = lines.iter().flatten().map(|point| point.1).fold(0.0, f64::max);
-            vec![Span::plain(&format!("at most {}", rough_value(max, *unit)), MUTED)]
+            // No upper bound, because the line of a long run leaves out readings.
+            vec![Span::plain(&format!("highest point: {}", rough_value(max, *unit)), MUTED)]
         }
         Readings::Requests { marks, counts, has_lanes, words } => {
             let signs = match (has_lanes, counts.is_empty()) {

@@ -17,7 +17,7 @@ spec:
   picture:
     shows: Clients create, update and read orders without a pause, on Kubernetes with the recommended design.
     note: >-
-      The claims compare the two marked periods. They use every reading, so their peak memory can be above the line.
+      The claims compare the two marked periods. The lines are rounded and leave out readings, so the claims' peaks can differ from theirs.
       Each point of the p99 covers up to a minute, or more in a run of several hours.
     setups:
       - { label: At the end, says: "{left.count} orders, and etcd's file has {headline}" }

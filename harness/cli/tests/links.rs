@@ -52,6 +52,7 @@ fn all_links_resolve() {
         "scenarios/README.md",
         "reports/README.md",
         "reports/how-the-answer-is-decided.md",
+        "reports/long-run.md",
     ]
     .map(str::to_owned);
     let all = pages().into_iter().map(|page| format!("docs/{page}")).chain(top);

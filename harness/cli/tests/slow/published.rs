@@ -20,11 +20,12 @@ use crate::common::files_below;
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
 /// Each suite, and its folder in `reports`.
-const SUITES: [(&str, &str); 8] = [
+const SUITES: [(&str, &str); 9] = [
     ("nightly", "published"),
     ("details", "details"),
     ("thresholds", "thresholds"),
     ("sizes", "sizes"),
+    ("long-run", "long-run"),
     ("nodes", "nodes"),
     ("datastores", "datastores"),
     ("upgrade", "upgrade"),
@@ -75,9 +76,10 @@ fn backends_table(published: &str) -> String {
 #[test]
 fn the_readme_shows_what_is_published() {
     let published = read("reports/published/results.md");
-    let answer = published.lines().find(|line| line.starts_with("**")).unwrap();
+    let article = read("reports/published/README.md");
+    let answer = &article[article.find("**").unwrap()..];
     // The README has that list with links.
-    let answer = answer.split(" Use a database if").next().unwrap();
+    let answer = answer.split_once("\n\nUse a database if").unwrap().0;
     let matrix: Value = serde_json::from_str(&read("reports/published/matrix.json")).unwrap();
     shows("answer", &format!("{answer}\n"));
     shows("backends", &backends_table(&published));

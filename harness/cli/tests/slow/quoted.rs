@@ -237,6 +237,7 @@ fn the_durations_are_those_of_the_published_runs_and_a_night_fits_its_job() {
         "datastores",
         "upgrade",
         "sizes",
+        "long-run",
     ] {
         let record = Publication::read_record(&Path::new(ROOT).join("reports").join(suite))
             .unwrap()

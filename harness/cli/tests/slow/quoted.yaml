@@ -128,6 +128,27 @@ verdicts:
       run: published/cluster-loss
       claim: exported-data-are-lost
       verdict: confirmed
+  reports/long-run.md:
+    - words: Yes, for the 90 minutes that we tested
+      run: long-run/design-long-run
+      claim: etcd-levels-off
+      verdict: confirmed
+    - words: Both are within the limits
+      run: long-run/design-long-run
+      claim: memory-levels-off
+      verdict: confirmed
+    - words: Both are within the limits
+      run: long-run/design-long-run
+      claim: p99-levels-off
+      verdict: confirmed
+    - words: Without pruning, etcd's file
+      run: long-run/design-long-run-unpruned
+      claim: etcd-levels-off
+      verdict: refuted
+    - words: memory kept growing
+      run: long-run/design-long-run-unpruned
+      claim: memory-levels-off
+      verdict: refuted
   README.md:
     - words: A full etcd also rejected
       run: published/etcd-quota-brownout

@@ -55,7 +55,7 @@ sections:
       - show: answer
       - text: >-
           The tests ran Kubernetes {version} on one machine with {cores} CPU cores. The limit above comes from [kab's published runs of these sizes](../../reports/sizes/README.md).
-          So few megabytes can be too many, because the API server keeps every object in memory, where it needs many times its size in JSON.
+          It is so low because the API server keeps every object in memory, where it needs many times its size in JSON.
       - text: >-
           Kubernetes itself [advises against this](https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/):
           “Avoid using a Custom Resource as data storage for application, end user, or monitoring data.” This article shows why, and when you can do it anyway.

@@ -41,6 +41,7 @@ spec:
   systems: [hardened, conventional]
 
   # Like `copy`, the SQL statements skip validation and notifications.
+  # The rows have different dates. If nearly all have one, PostgreSQL stops reusing its plan in the larger tables, and planning doubles its CPU time.
   steps:
     - name: wanted
       request:
@@ -64,7 +65,7 @@ spec:
         statement: >-
           SET session_replication_role = replica;
           INSERT INTO kab.todo (tenant, code, message, due, revision)
-          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0
+          SELECT '{namespace}', 'other-' || n, 'one of many', date '2030-01-01' + n * interval '1 hour', 0
           FROM generate_series(1, 990) n;
           ANALYZE kab.todo;
           SELECT FROM kab.todo WHERE tenant = '{namespace}'
@@ -86,7 +87,7 @@ spec:
         statement: >-
           SET session_replication_role = replica;
           INSERT INTO kab.todo (tenant, code, message, due, revision)
-          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0 FROM generate_series(991, 4990) n;
+          SELECT '{namespace}', 'other-' || n, 'one of many', date '2030-01-01' + n * interval '1 hour', 0 FROM generate_series(991, 4990) n;
           ANALYZE kab.todo
         deadline: 60s
     # Loading the copies must not count as the cost of the queries.
@@ -102,7 +103,7 @@ spec:
         statement: >-
           SET session_replication_role = replica;
           INSERT INTO kab.todo (tenant, code, message, due, revision)
-          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0 FROM generate_series(4991, 9990) n;
+          SELECT '{namespace}', 'other-' || n, 'one of many', date '2030-01-01' + n * interval '1 hour', 0 FROM generate_series(4991, 9990) n;
           ANALYZE kab.todo
         deadline: 60s
     - { name: calm10000, wait: { until: elapsed, atMost: 1s } }
@@ -117,7 +118,7 @@ spec:
         statement: >-
           SET session_replication_role = replica;
           INSERT INTO kab.todo (tenant, code, message, due, revision)
-          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0 FROM generate_series(9991, 14990) n;
+          SELECT '{namespace}', 'other-' || n, 'one of many', date '2030-01-01' + n * interval '1 hour', 0 FROM generate_series(9991, 14990) n;
           ANALYZE kab.todo
         deadline: 60s
     - { name: calm15000, wait: { until: elapsed, atMost: 1s } }
@@ -132,7 +133,7 @@ spec:
         statement: >-
           SET session_replication_role = replica;
           INSERT INTO kab.todo (tenant, code, message, due, revision)
-          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0
+          SELECT '{namespace}', 'other-' || n, 'one of many', date '2030-01-01' + n * interval '1 hour', 0
           FROM generate_series(14991, 19990) n;
           ANALYZE kab.todo;
           SELECT FROM kab.todo WHERE tenant = '{namespace}'

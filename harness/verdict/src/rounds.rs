@@ -6,7 +6,9 @@
 //! | each [`Number`] | the median of the rounds in which its cell is valid |
 //! | timelines, events and other details | one typical round |
 
-use kab_evidence::record::{RoundOutcome, RunRecord, RunState, Tally, Verdict, VerdictRecord};
+use kab_evidence::record::{
+    CellRecord, RoundOutcome, RunRecord, RunState, Tally, Verdict, VerdictRecord,
+};
 use kab_scenario::model::{Scenario, Spec};
 
 use crate::findings::risk::{Risk, risk};
@@ -59,7 +61,8 @@ fn is_unexpected(verdict: &VerdictRecord) -> bool {
     verdict.verdict != Verdict::Inconclusive && !verdict.as_expected()
 }
 
-/// Among the most complete rounds with the most problems, picks the one with the median result.
+/// Among the most complete rounds with the most problems, picks the one with the median result. If several have that
+/// result, it picks the one in which the most cells have their median.
 fn typical_round<'a>(rounds: &'a [Option<Evaluation>], spec: &Spec) -> Option<&'a Evaluation> {
     let rank = |round: &Evaluation| {
         let RunRecord { state, cells, verdicts, .. } = &round.record;
@@ -78,7 +81,21 @@ fn typical_round<'a>(rounds: &'a [Option<Evaluation>], spec: &Spec) -> Option<&'
     let mut candidates: Vec<_> =
         candidates.map(|round| (main_result(round, spec).unwrap_or_default(), round)).collect();
     candidates.sort_by(|a, b| a.0.total_cmp(&b.0));
-    Some(candidates[(candidates.len() - 1) / 2].1)
+    let middle = candidates[(candidates.len() - 1) / 2];
+    let tied = candidates.iter().filter(|(result, _)| result.total_cmp(&middle.0).is_eq());
+    // Of equal rounds, the last one wins.
+    let tied = tied.chain([&middle]).map(|(_, round)| *round);
+    tied.max_by_key(|round| cells_at_median(round, rounds, spec))
+}
+
+fn cells_at_median(round: &Evaluation, rounds: &[Option<Evaluation>], spec: &Spec) -> usize {
+    let Some(headline) = &spec.headline else { return 0 };
+    let is_at_median = |cell: &&CellRecord| {
+        let number = |round| Number::headline(headline, &cell.axes, valid_cell(round, &cell.id)?);
+        let median = Number::median(rounds.iter().map(|round| number(round.as_ref()?)).collect());
+        number(round).zip(median).is_some_and(|(number, median)| number.value == median.value)
+    };
+    round.record.cells.iter().filter(is_at_median).count()
 }
 
 /// Returns the limit or the headline number of the scenario's first system, whenever that ran.

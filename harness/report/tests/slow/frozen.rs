@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 
 use kab_report::page::Page;
 use kab_report::publish::{Publication, RunData};
+use kab_scenario::model::System;
 
 /// The data of two published suites, at commit ba0ff9a8.
 pub(crate) const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/frozen");
@@ -77,6 +78,32 @@ fn a_title_has_its_ratio_only_if_both_systems_ran() {
     }
     evaluation.risk.as_mut().unwrap().systems.remove("conventional");
     assert!(Page::of(&evaluation).title().starts_with("For 6 s, the backend handles"));
+}
+
+#[test]
+fn the_details_of_repeated_runs_are_from_the_round_with_the_most_medians() {
+    let data = RunData::read(&Path::new(DATA).join("published/write-throughput")).unwrap().unwrap();
+    let single = data.evaluated_by(kab_verdict::reevaluate);
+    let mut scenario = kab_scenario::load("write-throughput", &[]).unwrap().scenario;
+    scenario.spec.systems = vec![System::Hardened, System::Conventional];
+    // Takes the limits of both systems in each round, and returns the number of the round that is shown.
+    let shown = |limits: [[f64; 2]; 3]| {
+        let round = |(limits, number): ([f64; 2], u64)| {
+            let mut round = single.clone();
+            round.record.scenario.seed = number;
+            for (system, limit) in ["hardened", "conventional"].into_iter().zip(limits) {
+                let cell = round.cells.iter_mut().find(|cell| cell.system == system).unwrap();
+                let search = cell.steps.iter_mut().find_map(|step| step.capacity.as_mut()).unwrap();
+                search.found.held = Some(limit);
+            }
+            Some(round)
+        };
+        let rounds = limits.into_iter().zip(1..).map(round).collect();
+        kab_verdict::rounds::combine(rounds, &scenario).unwrap().record.scenario.seed
+    };
+    assert_eq!(shown([[40.0, 200.0], [45.0, 280.0], [45.0, 200.0]]), 3);
+    assert_eq!(shown([[40.0, 200.0], [45.0, 280.0], [50.0, 200.0]]), 2);
+    assert_eq!(shown([[45.0, 200.0]; 3]), 2);
 }
 
 #[test]

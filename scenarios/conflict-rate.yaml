@@ -30,7 +30,7 @@ spec:
     of: mergePatch.acknowledged
     for: { conventional: blindRow.lost }
   picture:
-    shows: 16 writers add 1 to a counter.
+    shows: The table shows what happens when 16 writers read one counter, add 1, and write it back.
     note: With the backoff, a writer makes 8 attempts with doubling delays. If it gives up, it gets an error, so that update is not lost unnoticed.
     setups:
       - { label: "Kubernetes, no version check" }
@@ -40,6 +40,7 @@ spec:
       - { label: Acknowledged updates, value: mergePatch.acknowledged, for: { conventional: blindRow.acknowledged } }
       - { label: "Of these, lost", value: mergePatch.lost, for: { conventional: blindRow.lost }, harm: above 0 }
       - { label: Updates given up, value: mergePatch.with.w16.givenUp, harm: above 0 }
+      - { label: Lost if the database itself adds the 1, value: increment.lost, harm: above 0 }
   tier: nightly
   systems: [hardened, conventional]
 

@@ -49,7 +49,9 @@ spec:
     tests what happens to the application when that database is full.
   picture:
     shows: An application fills etcd, and an administrator recovers it. All the time, kab renews a Lease as each node does.
-    note: kab lowered etcd's quota, which is 2 GiB by default. The headline counts only the ten renewals before the recovery; the row counts all.
+    note: >-
+      kab lowered etcd's quota, which is 2 GiB by default. The file can exceed the quota, because a full etcd still runs deletes and compactions.
+      The top line counts only ten renewals before the recovery begins, and the bottom row counts those of the whole run.
     timeline:
       during: [first, afterDisarm]
       shade:

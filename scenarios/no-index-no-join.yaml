@@ -61,6 +61,7 @@ spec:
 
   # The database grows from 1,000 to 10,000 and then 50,000 objects. Like `copy`, the SQL statements
   # skip validation and notifications.
+  # The rows have different dates. If nearly all have one, PostgreSQL can stop reusing its plan in the larger tables, and planning doubles its CPU time.
   steps:
     - name: wanted
       request:
@@ -95,7 +96,7 @@ spec:
         statement: >-
           SET session_replication_role = replica;
           INSERT INTO kab.todo (tenant, code, message, due, revision)
-          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0
+          SELECT '{namespace}', 'other-' || n, 'one of many', date '2030-01-01' + n * interval '1 hour', 0
           FROM generate_series(1, 990) n;
           ANALYZE kab.todo;
           SELECT FROM kab.todo WHERE tenant = '{namespace}'
@@ -144,7 +145,7 @@ spec:
         statement: >-
           SET session_replication_role = replica;
           INSERT INTO kab.todo (tenant, code, message, due, revision)
-          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0
+          SELECT '{namespace}', 'other-' || n, 'one of many', date '2030-01-01' + n * interval '1 hour', 0
           FROM generate_series(991, 9990) n;
           ANALYZE kab.todo;
           SELECT FROM kab.todo WHERE tenant = '{namespace}'
@@ -185,7 +186,7 @@ spec:
         statement: >-
           SET session_replication_role = replica;
           INSERT INTO kab.todo (tenant, code, message, due, revision)
-          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0
+          SELECT '{namespace}', 'other-' || n, 'one of many', date '2030-01-01' + n * interval '1 hour', 0
           FROM generate_series(9991, 49990) n;
           ANALYZE kab.todo;
           SELECT FROM kab.todo WHERE tenant = '{namespace}'

@@ -20,7 +20,7 @@ use crate::common::files_below;
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
 /// Each suite, and its folder in `reports`.
-const SUITES: [(&str, &str); 9] = [
+pub(super) const SUITES: [(&str, &str); 9] = [
     ("nightly", "published"),
     ("details", "details"),
     ("thresholds", "thresholds"),

@@ -67,6 +67,20 @@ fn each_result_in_words_is_still_the_published_one() {
 }
 
 #[test]
+fn the_article_explains_the_limit_with_the_memory_of_its_runs() {
+    let article = read("reports/published/README.md");
+    for words in ["more than 1 GB before the crash", "more than 2 GB"] {
+        assert!(article.contains(words), "the article no longer says {words:?}");
+    }
+    for name in ["budgets-flat", "budgets-orders"] {
+        let run = run(&format!("sizes/{name}")).evaluated_by(|stored| stored.evaluation);
+        let [before, after] = ["write.server.memory.peak", "again.server.memory.peak"]
+            .map(|path| Number::at(path, &run.cells[0]).unwrap().value.unwrap());
+        assert!(before > 1e9 && after > 2e9, "{name}: {before}, {after}");
+    }
+}
+
+#[test]
 fn the_main_figures_are_from_several_rounds_of_a_commit_without_changes() {
     let families = kab_scenario::suite::list_suite("families").unwrap();
     let families = families.iter().map(|run| (format!("published/{}", run.name), 3));
@@ -228,17 +242,7 @@ fn each_warning_sign_exists() {
 #[test]
 fn the_durations_are_those_of_the_published_runs_and_a_night_fits_its_job() {
     let mut seconds = BTreeMap::<_, BTreeMap<_, _>>::new();
-    for suite in [
-        "published",
-        "details",
-        "nodes",
-        "thresholds",
-        "consistency",
-        "datastores",
-        "upgrade",
-        "sizes",
-        "long-run",
-    ] {
+    for (_, suite) in super::published::SUITES {
         let record = Publication::read_record(&Path::new(ROOT).join("reports").join(suite))
             .unwrap()
             .unwrap();

@@ -55,7 +55,8 @@ sections:
       - show: answer
       - text: >-
           The tests ran Kubernetes {version} on one machine with {cores} CPU cores. The limit above comes from [kab's published runs of these sizes](../../reports/sizes/README.md).
-          It is so low because the API server keeps every object in memory, where it needs many times its size in JSON.
+          Both are less than 30 MB of data, but the API server keeps every object decoded in memory, and so used more than 1 GB before the crash.
+          After the crash, all watchers loaded the objects again, and the server used more than 2 GB.
       - text: >-
           Kubernetes itself [advises against this](https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/):
           “Avoid using a Custom Resource as data storage for application, end user, or monitoring data.” This article shows why, and when you can do it anyway.
@@ -94,6 +95,7 @@ sections:
       - text: >-
           We ran one application on three backends. The *original design* copies the demonstration [k8s-as-backend](https://github.com/crixo/k8s-as-backend),
           including its defects. The *hardened* backend adds a schema, a quota, narrow roles and retries. Both call a webhook to validate each write. The third uses PostgreSQL and the message broker NATS.
+          These three exist only for our tests. The design that we recommend for your application comes at the end.
       - speeds:
           title: Requests per second at full load
           note: 32 clients send as fast as they can. Each dot is one run, and each bar ends at the median.
@@ -116,13 +118,16 @@ sections:
     if: [rate, postgresRate, scan, index]
     blocks:
       - text: >-
-          [We raised the rate of creates](write-throughput/report.md) until one in a hundred took more than a second, or a request failed. The hardened backend reached {rate},
-          and PostgreSQL {postgresRate}, where our client may have been the limit. Each rate lasted only six seconds, so plan for much less. Brackets give the range of repeated runs, and the picture shows a single run.
+          The 32 clients above send less when the backend slows down, but real users keep coming. So in a second test, [we raised a fixed rate of creates](write-throughput/report.md) until one in a hundred
+          took more than a second, or a request failed.
+      - text: >-
+          The hardened backend reached {rate}, and PostgreSQL {postgresRate}, where our client may have been the limit. Brackets give the range of repeated runs, and the picture shows a single run.
+          Each rate lasted only six seconds, so plan for much less.
       - picture: write-throughput
       - text: >-
           The API server does a lot for each write. It checks the client's permissions, decodes and validates the whole object, calls the webhook, and waits for etcd.
           Reads have another limit, because there is no index on your fields. [To find ten objects among 50,000](no-index-no-join/report.md), the API server looked at all of them, and
-          took {scan}. PostgreSQL took {index}.
+          took {scan}. With an index, PostgreSQL took {index}.
       - text: >-
           **What to do.** Read objects by their name. Keep data that change often, such as counters and positions, in a database.
 
@@ -132,7 +137,7 @@ sections:
     if: [full, quota, budget]
     blocks:
       - text: >-
-          etcd holds 2 GiB by default. We lowered that to 32 MiB, and [let the application fill it](etcd-quota-brownout/report.md). etcd then rejected the
+          etcd holds 2 GiB by default, and [some providers allow far less](../../docs/design.md). We lowered that quota to 32 MiB, and [let the application fill it](etcd-quota-brownout/report.md). etcd then rejected the
           application's writes, and also {full} Lease renewals, which are the heartbeats of nodes and controllers.
       - picture: etcd-quota-brownout
       - text: >-
@@ -151,7 +156,7 @@ sections:
     if: [storm, queued, streamed]
     blocks:
       - text: >-
-          We stored only 20 MB of objects, let 50 clients watch them, and [crashed the API server once](watch-storm/report.md). After its restart, it ran out of its 4 GiB of memory.
+          We stored 2,000 objects with many nested fields, only 20 MB in all. We let 50 clients watch them, and [crashed the API server once](watch-storm/report.md). After its restart, it ran out of its 4 GiB of memory.
           Adding a field to the CRD had the same effect as the crash.
       - picture: watch-storm
       - text: >-
@@ -161,7 +166,7 @@ sections:
         text: >-
           A second API server does not rule this out. [When we restarted two servers in turn](rolling-restart-storm/report.md), all watchers moved to one of them, and it ran out of memory.
       - text: >-
-          **What to do.** Give these requests a *priority level*, which lets the API server run only a few of them at a time. With it, the server survived, as the picture shows,
+          **What to do.** Give these requests a *priority level* in Kubernetes' API Priority and Fairness, which lets the API server run only a few of them at a time. With it, the server survived, as the picture shows,
           but you must still keep to the limit at the top of this page. The server also survived if all clients streamed the objects, as Kubernetes' Go client does since version 1.35, instead of loading them in one response.
           Do not rely on that alone, because clients can fall back to the old way while the server starts.
       - if: [missed]
@@ -200,7 +205,7 @@ sections:
           PostgreSQL lost updates in the same way. The difference is that it can also add to a number in one step, and then it lost none. The API server cannot do that, and it cannot change two objects in one step either.
       - if: [orphans, waited]
         text: >-
-          So it has no foreign keys. When we [deleted customers while their orders were being created](references/report.md), orders without a customer remained. That happened although
+          The API server also has no foreign keys. When we [deleted customers while their orders were being created](references/report.md), orders without a customer remained. That happened although
           a webhook looked for the customer of each new order, and a controller looked for orders before each deletion.
           When each deletion also waited for a minute, we found none, but that relies on timing.
       - text: >-

@@ -17,7 +17,8 @@ fn the_answer_states_and_the_suite_runs_the_last_thousand_objects_that_get_a_yes
     let sets = |name: &str| &suite.iter().find(|run| run.name == name).unwrap().sets;
     let model = CostModel::published();
     let readme = std::fs::read_to_string(root.join("README.md")).unwrap();
-    let answer = readme.lines().find(|line| line.starts_with("**Only for some")).unwrap();
+    let answer = readme.split_once("<!-- answer -->").unwrap().1;
+    let answer = answer.split_once("<!-- /answer -->").unwrap().0;
     for condition in ["with 4 GB", "10 watchers and 5 writes per second", "priority level"] {
         assert!(answer.contains(condition), "{condition}");
     }

@@ -54,7 +54,7 @@ sections:
           application, overloaded and crashed it with our test tool kab, and compared it with PostgreSQL.
       - show: answer
       - text: >-
-          The tests ran Kubernetes {version} on one machine with {cores} CPU cores. The limit above comes from [kab's published runs of these sizes](../../reports/sizes/README.md).
+          Each test ran Kubernetes {version} on one machine with {cores} CPU cores. The numbers of objects above come from [kab's published runs of these two sizes](../../reports/sizes/README.md).
           Both are less than 30 MB of data, but the API server keeps every object decoded in memory, and so used more than 1 GB before the crash.
           After the crash, all watchers loaded the objects again, and the server used more than 2 GB.
       - text: >-
@@ -119,10 +119,10 @@ sections:
     blocks:
       - text: >-
           The 32 clients above send less when the backend slows down, but real users keep coming. So in a second test, [we raised a fixed rate of creates](write-throughput/report.md) until one in a hundred
-          took more than a second, or a request failed.
+          took more than a second, a request failed, or more than 1,000 were in flight.
       - text: >-
           The hardened backend reached {rate}, and PostgreSQL {postgresRate}, where our client may have been the limit. Brackets give the range of repeated runs, and the picture shows a single run.
-          Each rate lasted only six seconds, so plan for much less.
+          Each rate lasted only six seconds, which can hide a small overload, so plan for much less.
       - picture: write-throughput
       - text: >-
           The API server does a lot for each write. It checks the client's permissions, decodes and validates the whole object, calls the webhook, and waits for etcd.
@@ -209,8 +209,8 @@ sections:
           a webhook looked for the customer of each new order, and a controller looked for orders before each deletion.
           When each deletion also waited for a minute, we found none, but that relies on timing.
       - text: >-
-          **What to do.** Send the `resourceVersion` that you read with each write, so that the API server rejects an outdated one. Then retry with growing pauses, because
-          the Go client's `RetryOnConflict` with its default pauses gave up in bursts. Even then, expect that a few updates fail. Keep data that must change together in one object.
+          **What to do.** In each write, include the `resourceVersion` that you have read, so that the API server rejects an outdated write. Then retry with growing pauses, and expect that a few updates still fail.
+          With its default pauses, the Go client's `RetryOnConflict` ran out of attempts when many clients wrote at once. Keep data that must change together in one object.
 
   - id: choice
     topic: A database, or custom resources?
@@ -218,7 +218,7 @@ sections:
       - text: "**Use a database if you need any of these,** and keep only configuration in custom resources:"
       - show: unmetNeeds
       - text: >-
-          **Otherwise, start from [the recommended design](../../docs/design.md).** That is a set of manifests that you copy for your own application, and not one of the three backends above. It has the quota, the
+          **If you need none of them, and the calculator accepts your numbers, start from [the recommended design](../../docs/design.md).** That is a set of manifests that you copy for your own application, and not one of the three backends above. It has the quota, the
           size limits, the priority level and the narrow role from this article. In a shared cluster, add the webhook that limits writes.
           Its page links to the tests behind its rules, and to the loads that it carried.
       - if: [cascade, restore]

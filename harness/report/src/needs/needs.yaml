@@ -29,8 +29,8 @@ answers:
   managed: "On a managed cluster (EKS, GKE, AKS), use a database if you need {needs}."
   # Only if each need that concerns all applications is met.
   suited: |-
-    Custom resources are suitable for a limited number of small objects. In kab's published tests, an API server with 4 GB held 54,000 flat records of 0.3 kB, or 9,000 orders with 20 lines each, and recovered from a crash. With three times as many, it did not recover.
-    These tests had 10 watchers and 5 writes per second, and a priority level let only a few clients list the objects at a time. Some providers, such as Scaleway and OVHcloud, allow a whole cluster only 55 to 400 MB of data.
+    Custom resources are suitable for a limited number of small objects. In kab's published tests, an API server with 4 GB of memory held 54,000 flat records of 0.3 kB, or 9,000 orders with 20 lines each, and recovered from a crash. With three times as many, it did not recover.
+    These tests had 10 watchers and 5 writes per second, and a priority level let only a few clients list the objects at a time. Storage is a second limit, because some providers, such as Scaleway and OVHcloud, allow a whole cluster only 55 to 400 MB of data.
 
 backends:
   systems: [naive, hardened, conventional]

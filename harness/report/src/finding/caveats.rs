@@ -38,7 +38,7 @@ pub fn certainty(risk: &Risk, record: &RunRecord) -> Vec<String> {
         return sentences;
     }
     if risk.controls_held < risk.controls {
-        sentences.push("A control check FAILED.".to_owned());
+        sentences.push("A control check failed, or was not decided.".to_owned());
     } else if !risk.controls_skipped.is_empty() {
         sentences.push(format!(
             "A server ran out of memory before kab could evaluate these control checks: {}.",

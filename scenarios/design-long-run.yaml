@@ -110,14 +110,20 @@ spec:
       otherwise: After the warm-up, etcd's file keeps growing.
       problem: refuted
       oneOutcome: The scenario runs one load. `suite:long-run` runs it with and without pruning.
+      # etcd keeps old versions for up to ten minutes. Until then, its file grows even with pruning, and in a shorter time it hardly grows without.
+      needs: &longEnough
+        - &warmedUp double(warmUp.ops.scheduled) >= 600.0 * warmUp.rate.intended
+        - &farApart double(middle.ops.scheduled + late.ops.scheduled) >= 600.0 * late.rate.intended
       confirmed: late.server.db.size * 10 <= early.server.db.size * 11
       refuted: late.server.db.size * 10 > early.server.db.size * 11
       shows: { what: "size of etcd's file after the early period", value: early.server.db.size }
+      threshold: The warm-up must last at least ten minutes, and so must the time from the end of the early period to the end of the run.
 
     - id: memory-levels-off
       statement: The API server's peak memory is at most a tenth higher in the late period than in the early one.
       otherwise: The API server's peak memory is more than a tenth higher in the late period than in the early one.
       problem: refuted
+      needs: *longEnough
       confirmed: late.server.apiserver.residentPeak * 10 <= early.server.apiserver.residentPeak * 11
       refuted: late.server.apiserver.residentPeak * 10 > early.server.apiserver.residentPeak * 11
       shows: { what: peak memory in the late period, value: late.server.apiserver.residentPeak }
@@ -126,7 +132,7 @@ spec:
       statement: In this run, the p99 of the late period is at most twice that of the early one.
       otherwise: In this run, the p99 of the late period is more than twice that of the early one.
       problem: refuted
-      needs: [host.backgroundCores < 0.3, host.steal < 0.1]
+      needs: [*warmedUp, *farApart, host.backgroundCores < 0.3, host.steal < 0.1]
       confirmed: late.response.p99 <= early.response.p99 + early.response.p99
       refuted: late.response.p99 > early.response.p99 + early.response.p99
       shows: { what: p99 in the late period, value: late.response.p99 }
@@ -136,6 +142,7 @@ spec:
       statement: etcd's file and the API server's memory stay within 1.5 times the calculator's prediction for 5,000 orders, which is 57 MiB and 505 MiB.
       otherwise: etcd's file or the API server's memory exceeds 1.5 times the calculator's prediction for 5,000 orders, which is 57 MiB and 505 MiB.
       problem: refuted
+      needs: *longEnough
       confirmed: server.db.size <= 90000000 && server.apiserver.residentPeak <= 795000000
       refuted: server.db.size > 90000000 || server.apiserver.residentPeak > 795000000
       shows: { what: peak memory of the API server, value: server.apiserver.residentPeak }

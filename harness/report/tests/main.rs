@@ -13,6 +13,7 @@ mod history;
 mod latencies;
 mod pictures;
 mod report;
+mod revision;
 mod rounds;
 mod schemas;
 mod search;

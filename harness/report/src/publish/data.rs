@@ -20,6 +20,7 @@ use kab_verdict::{Evaluation, StoredRun};
 use serde::{Deserialize, Serialize};
 
 use super::redact::redact_paths;
+use super::revision::{self, REVISION_NOTE, Revision};
 use super::rounding::round_charts;
 use super::{PublishError, io_error};
 use crate::output::document::Document;
@@ -27,9 +28,6 @@ use crate::page::OUTDATED_NOTE;
 use crate::{ordered, past};
 
 pub(super) const FILE: &str = "data.json.gz";
-
-/// Marks the data of a revised run. Pages show [`revision_note`] instead.
-const REVISION_NOTE: &str = "Texts or claims of the scenario were revised after this run. Its steps and measurements are unchanged.";
 
 const NOT_COMBINED: &str = "This is only one round of a repeated run. kab cannot combine them, because it cannot read their scenario.";
 
@@ -50,11 +48,13 @@ pub struct RunData {
     file: Option<StoredFile>,
 }
 
-/// The file as it was read. Unchanged data is written back byte for byte, without compressing it again.
+/// The file as it was read. It is written back byte for byte, unless it has credentials.
 #[derive(Debug, Clone)]
 struct StoredFile {
-    json: String,
     compressed: Vec<u8>,
+    /// The texts in the file itself.
+    texts: Revision,
+    has_credentials: bool,
 }
 
 impl RunData {
@@ -75,43 +75,48 @@ impl RunData {
         }
         let Some(report) = past::report(folder)? else { return Ok(None) };
         let parent = folder.join("..").canonicalize().map_err(io_error("reading", folder))?;
-        let report = serde_json::to_string(&report)
-            .and_then(|json| {
-                serde_json::from_str(&redact_paths(&json, &parent.display().to_string()))
-            })
-            .map_err(crate::ReportError::from)?;
+        let json = serde_json::to_string(&report).map_err(crate::ReportError::from)?;
+        let json = redact_paths(&json, &parent.display().to_string());
+        let report = serde_json::from_str(&json).map_err(crate::ReportError::from)?;
         // Without its scenario, a run keeps the verdicts of its report.
         let scenario = fs::read_to_string(folder.join("scenario.yaml")).unwrap_or_default();
         let mut data =
             Self { scenario, report, later_rounds: None, plan: OnceLock::new(), file: None };
-        data.remove_credentials().map_err(crate::ReportError::from)?;
+        data.remove_credentials(&json).map_err(crate::ReportError::from)?;
         Ok(Some(data))
     }
 
     /// Earlier versions of kab stored some credentials of the scenario, and the tokens that a step obtained.
-    fn remove_credentials(&mut self) -> serde_json::Result<()> {
+    /// `json` is the text from which the report was parsed. Returns true if anything was removed.
+    fn remove_credentials(&mut self, json: &str) -> serde_json::Result<bool> {
         let loaded = self.load().ok();
         let credentials =
             loaded.as_ref().map(|loaded| loaded.credentials.clone()).unwrap_or_default();
-        if credentials.occur_in(&serde_json::to_string(&self.report)?) {
-            let mut report = serde_json::to_value(&self.report)?;
+        let mut has_changed = false;
+        if credentials.occur_in(json) {
+            let original = serde_json::to_value(&self.report)?;
+            let mut report = original.clone();
             credentials.redact_json(&mut report, Credentials::redact);
+            has_changed = report != original;
             self.report = serde_json::from_value(report)?;
         }
         let recorded = &mut self.report.record.to_mut().scenario;
         match loaded {
             Some(loaded) if !credentials.is_empty() => {
-                (self.scenario, recorded.set) = loaded.stored();
+                let (text, sets) = loaded.stored();
+                has_changed |= text != self.scenario || sets != recorded.set;
+                self.scenario = text;
+                recorded.set = sets;
                 recorded.sha256 = sha256(&self.scenario);
             }
             loaded => {
                 self.plan = loaded.and_then(|loaded| Plan::new(&loaded, recorded.seed).ok()).into();
             }
         }
-        Ok(())
+        Ok(has_changed)
     }
 
-    /// Reads a published run. Returns `None` if `folder` has no data file.
+    /// Reads a published run, with its revised texts. Returns `None` if `folder` has no data file.
     pub fn read_published(folder: &Path) -> Result<Option<Self>, PublishError> {
         let path = folder.join(FILE);
         if !path.exists() {
@@ -120,11 +125,18 @@ impl RunData {
         let read = |compressed: Vec<u8>| {
             let mut json = String::new();
             GzDecoder::new(compressed.as_slice()).read_to_string(&mut json)?;
-            let mut data: Self = serde_json::from_str(&json)?;
-            data.remove_credentials()?;
-            Ok(Some(Self { file: Some(StoredFile { json, compressed }), ..data }))
+            Ok((serde_json::from_str::<Self>(&json)?, json, compressed))
         };
-        Ok(fs::read(&path).and_then(read).map_err(io_error("reading", &path))?)
+        let (mut data, json, compressed) =
+            fs::read(&path).and_then(read).map_err(io_error("reading", &path))?;
+        let texts = Revision::of(&data);
+        if let Some(revision) = Revision::read(folder, &data.report.record.run)? {
+            revision.apply(&mut data);
+            data.later_rounds.iter_mut().flatten().for_each(|round| revision.apply(round));
+        }
+        let has_credentials = data.remove_credentials(&json).map_err(crate::ReportError::from)?;
+        data.file = Some(StoredFile { compressed, texts, has_credentials });
+        Ok(Some(data))
     }
 
     /// Rounds the points of all charts, so that the file compresses better, and drops the picture's copy of them.
@@ -134,12 +146,21 @@ impl RunData {
         self.later_rounds.iter_mut().flatten().for_each(Self::round_charts);
     }
 
-    /// Returns the content of `data.json.gz`.
-    pub(super) fn compressed(&self) -> io::Result<Vec<u8>> {
-        let json = serde_json::to_string(self)?;
-        if let Some(file) = self.file.as_ref().filter(|file| file.json == json) {
-            return Ok(file.compressed.clone());
+    /// Returns the name and content of each file that stores the run.
+    pub(super) fn files(&self) -> io::Result<Vec<(&'static str, Vec<u8>)>> {
+        let Some(stored) = self.file.as_ref().filter(|file| !file.has_credentials) else {
+            return Ok(vec![(FILE, self.compressed()?)]);
+        };
+        let mut files = vec![(FILE, stored.compressed.clone())];
+        let texts = Revision::of(self);
+        if texts != stored.texts {
+            files.push((revision::FILE, texts.to_json()?));
         }
+        Ok(files)
+    }
+
+    fn compressed(&self) -> io::Result<Vec<u8>> {
+        let json = serde_json::to_string(self)?;
         let mut file = GzEncoder::new(Vec::new(), Compression::best());
         file.write_all(json.as_bytes())?;
         file.finish()

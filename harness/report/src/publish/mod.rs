@@ -11,12 +11,14 @@
 //! NAME/report.html   the page of each run, without large details
 //! NAME/report.md     its summary, with the charts as SVG files beside it
 //! NAME/data.json.gz  what both are drawn from; `kab report NAME` draws all details
+//! NAME/revision.json the scenario, if it has changed since that file was written
 //! ```
 
 mod data;
 mod details;
 mod folder;
 mod redact;
+mod revision;
 mod rounding;
 
 use std::collections::BTreeMap;
@@ -176,10 +178,9 @@ impl Publication {
             let picture =
                 page.picture.as_ref().and_then(|picture| serde_json::to_value(picture).ok());
             pages.push((entry.name.clone(), page));
-            files.insert(
-                folder.join(data::FILE),
-                data.compressed().map_err(io_error("writing", &folder))?,
-            );
+            for (name, content) in data.files().map_err(io_error("writing", &folder))? {
+                files.insert(folder.join(name), content);
+            }
             let (record, thresholds) = (evaluation.record.clone(), evaluation.thresholds.clone());
             reports.insert(
                 entry.name.clone(),

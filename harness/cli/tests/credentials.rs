@@ -115,6 +115,7 @@ mod with_servers {
     use kab_evidence::record::Verdict;
 
     use super::*;
+    use crate::with_servers::shared_cluster::SharedCluster;
 
     const SCENARIO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/credentials.yaml");
 
@@ -179,11 +180,9 @@ mod with_servers {
         fs::write(sandbox.path().join("one.yaml"), suite).unwrap();
         let token = "--set=steps.ask.request.headers={x-api-key: hunter2-header}";
         let mut kab = sandbox.kab(&["run", "suite:./one.yaml", token, "--reference=kept", "--out"]);
-        let printed = assert_reveals_none(
-            &sandbox,
-            kab.arg(sandbox.out()).current_dir(sandbox.path()),
-            &MARKERS,
-        );
+        let cluster = SharedCluster::take();
+        cluster.select(kab.arg(sandbox.out()).current_dir(sandbox.path()));
+        let printed = assert_reveals_none(&sandbox, &mut kab, &MARKERS);
         let repeat = RunFolder::open(&sandbox.out().join("_repeats/login"))
             .expect(&printed)
             .read_record()

@@ -79,7 +79,8 @@ impl Sandbox {
         KabProcess::start(command)
     }
 
-    fn run_command(&self, args: &[&str], sets: &[&str]) -> Command {
+    /// Returns the command that [`Self::run`] starts.
+    pub fn run_command(&self, args: &[&str], sets: &[&str]) -> Command {
         let mut command = self.kab(&["run", "--seed", "1"]);
         command.args(args).arg("--out").arg(self.out());
         command.args(sets.iter().flat_map(|&set| ["--set", set]));
@@ -165,8 +166,11 @@ impl Sandbox {
     pub fn assert_nothing_left(&self, ports: &BTreeSet<u16>) {
         let open = |port: &u16| TcpStream::connect(("127.0.0.1", *port)).is_ok();
         // Another test's cluster may have taken one of them since.
-        let (mark, all) = (self.path().to_str().unwrap(), std::env::temp_dir());
-        let others = || listening(|c| c.contains(all.to_str().unwrap()) && !c.contains(mark));
+        let mark = self.path().to_str().unwrap();
+        let temporary = std::env::temp_dir();
+        let folders = [temporary.to_str().unwrap(), env!("CARGO_TARGET_TMPDIR")];
+        let is_of_a_test = |command: &str| folders.iter().any(|folder| command.contains(folder));
+        let others = || listening(|command| is_of_a_test(command) && !command.contains(mark));
         let left = || -> (Vec<String>, Vec<u16>) {
             let open: BTreeSet<u16> = ports.iter().copied().filter(open).collect();
             (self.processes(), open.difference(&others()).copied().collect())

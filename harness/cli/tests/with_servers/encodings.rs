@@ -6,14 +6,14 @@ use kab_evidence::jsonl;
 use kab_evidence::oplog::{OpKind, OpRecord, Outcome};
 use kab_verdict::CellMeasurements;
 
-use crate::common::Sandbox;
+use super::shared_cluster::SharedCluster;
+use crate::common::{KabOutput, Sandbox};
 
 const SCENARIO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/encodings.yaml");
 
-/// Runs the scenario, and returns its measurements and its operation log.
-fn run(sandbox: &Sandbox, sets: &[&str]) -> (CellMeasurements, Vec<OpRecord>) {
-    let ended = sandbox.run(&[SCENARIO], sets).wait();
-    sandbox.completed_record(&ended);
+/// Returns the measurements and the operation log of a completed run.
+fn results(sandbox: &Sandbox, ended: &KabOutput) -> (CellMeasurements, Vec<OpRecord>) {
+    sandbox.completed_record(ended);
     let folder = RunFolder::open(&sandbox.out()).unwrap();
     let ops = folder.cell(&sandbox.record().cells[0].id).ops_path();
     let ops = jsonl::read(&ops).unwrap().values;
@@ -32,7 +32,8 @@ fn assert_decoded(ops: &[OpRecord], step: &str) {
 #[test]
 fn built_in_kinds_use_protobuf_and_cbor_falls_back_to_json() {
     let sandbox = Sandbox::new();
-    let (cell, ops) = run(&sandbox, &[]);
+    let cluster = SharedCluster::take();
+    let (cell, ops) = results(&sandbox, &cluster.run(&sandbox, &[SCENARIO], &[]));
     let media = |step: &str| cell.step(step).unwrap().media.unwrap();
     for step in ["mapsProtobuf", "leasesProtobuf"] {
         assert!(media(step).protobuf > 0 && media(step).json == 0, "{:?}", media(step));
@@ -53,7 +54,7 @@ fn built_in_kinds_use_protobuf_and_cbor_falls_back_to_json() {
 fn cbor_works_with_its_feature_gate() {
     let sandbox = Sandbox::new();
     let gate = "cluster.apiserver.flags={feature-gates: CBORServingAndStorage=true}";
-    let (cell, ops) = run(&sandbox, &[gate]);
+    let (cell, ops) = results(&sandbox, &sandbox.run(&[SCENARIO], &[gate]).wait());
     let media = cell.step("todosCbor").unwrap().media.unwrap();
     assert!(media.cbor > 0 && media.json == 0, "{media:?}");
     assert_decoded(&ops, "todosCbor");

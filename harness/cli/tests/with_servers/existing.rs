@@ -11,6 +11,7 @@ use kab_lab::process::Supervisor;
 use kab_lab::progress::Silent;
 use serde_json::{Value, json};
 
+use super::shared_cluster::SharedCluster;
 use crate::common::{KabOutput, KabProcess, SHORT_QUICKSTART, Sandbox, assert_exit};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -27,12 +28,15 @@ impl Cluster {
     }
 
     pub fn with(sandbox: &Sandbox, spec: &LocalSpec) -> Self {
+        Self::in_folder(&sandbox.path().join("theirs"), spec)
+    }
+
+    pub fn in_folder(dir: &Path, spec: &LocalSpec) -> Self {
         let assets = Finder::from_env(vec![]).unwrap();
         let assets = assets.find(spec.controller_manager.is_some(), &Silent).unwrap();
         let (runtime, supervisor) =
             (tokio::runtime::Runtime::new().unwrap(), Supervisor::new().unwrap());
-        let dir = sandbox.path().join("theirs");
-        let starting = Local::start(spec, &assets, &dir, &supervisor, &Silent);
+        let starting = Local::start(spec, &assets, dir, &supervisor, &Silent);
         let local = runtime.block_on(starting).unwrap();
         Self { runtime, local, _supervisor: supervisor }
     }
@@ -151,22 +155,21 @@ fn a_cluster_without_a_controller_manager_is_left_as_it_was() {
     assert_eq!(sandbox.lab_files(), Vec::<PathBuf>::new());
 }
 
+const COPIES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/copies.yaml");
+
+#[test]
+fn copies_are_made_with_access_to_etcd() {
+    let sandbox = Sandbox::new();
+    let ended = sandbox.run(&[COPIES], &[]).wait();
+    assert_eq!(sandbox.record().verdicts[0].verdict, Verdict::Confirmed, "{}", ended.stderr);
+}
+
 #[test]
 fn copies_are_made_without_access_to_etcd_too() {
     let sandbox = Sandbox::new();
-    let cluster = Cluster::start(&sandbox, None);
-    let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/copies.yaml");
-    let existing = ["--provider", "existing", "--context", "kab", "--allow-disruptive", "kab"];
-    for provider in [&existing[..], &[]] {
-        let out = sandbox.out();
-        let args = [&["run", scenario, "--out", out.to_str().unwrap()], provider].concat();
-        let mut command = sandbox.kab(&args);
-        command.env("KUBECONFIG", cluster.local.kubeconfig());
-        let ended = KabProcess::start(command).wait();
-        let record = sandbox.record();
-        assert_eq!(record.verdicts[0].verdict, Verdict::Confirmed, "{}", ended.stderr);
-        std::fs::remove_dir_all(out).unwrap();
-    }
+    let cluster = SharedCluster::take();
+    let ended = cluster.run(&sandbox, &[COPIES], &[]);
+    assert_eq!(sandbox.record().verdicts[0].verdict, Verdict::Confirmed, "{}", ended.stderr);
     let copy = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/things.g30.example.com";
     assert_eq!(cluster.status(copy), 404);
 }
@@ -174,8 +177,7 @@ fn copies_are_made_without_access_to_etcd_too() {
 #[test]
 fn an_installed_crd_needs_consent_and_stays_unchanged() {
     let sandbox = Sandbox::new();
-    let cluster = Cluster::start(&sandbox, None);
-    cluster.create_default_account();
+    let cluster = SharedCluster::take();
     cluster.grant(
         "account",
         "all",

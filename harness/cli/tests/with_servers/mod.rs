@@ -30,6 +30,7 @@ mod random_faults;
 mod rounds;
 mod second_server;
 mod server_metrics;
+pub mod shared_cluster;
 mod slow_disk;
 mod steps;
 mod suite;

@@ -14,6 +14,7 @@ use kab_evidence::record::{RunState, Verdict};
 use kab_test_needs::needs;
 
 use super::existing::Cluster;
+use super::shared_cluster::SharedCluster;
 use crate::common::Sandbox;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/must-find");
@@ -90,8 +91,7 @@ fn start_cluster(sandbox: &Sandbox) -> Cluster {
 
 #[test]
 fn a_defect_of_the_webhook_and_one_of_the_informer_are_found() {
-    let sandbox = Sandbox::new();
-    let cluster = start_cluster(&sandbox);
+    let cluster = SharedCluster::take();
     for (file, defect) in [("fail-open.yaml", "failOpen"), ("no-retry.yaml", "noRetry")] {
         check_detection(&Path::new(FOLDER).join(file), defect, "hardened", Some(&cluster)).unwrap();
     }

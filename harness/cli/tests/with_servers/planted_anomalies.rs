@@ -21,6 +21,7 @@ use serde_json::{Value, json};
 use tokio::sync::{Barrier, RwLock};
 
 use super::existing::Cluster;
+use super::shared_cluster::SharedCluster;
 use crate::common::{KabProcess, Sandbox};
 
 const OPERATIONS: usize = 3_000;
@@ -239,7 +240,7 @@ async fn start(cluster: &Cluster, sandbox: &Sandbox) -> (Arc<Proxy>, Value) {
 #[test]
 fn each_planted_anomaly_is_found_and_named() {
     let sandbox = Sandbox::new();
-    let cluster = Cluster::start(&sandbox, None);
+    let cluster = SharedCluster::take();
     let (proxy, config) = cluster.runtime.block_on(start(&cluster, &sandbox));
     let scenario = json!({
         "apiVersion": "kab.dev/v1alpha1", "kind": "Scenario", "metadata": { "name": "planted", "summary": "b" },

@@ -2,7 +2,8 @@
 
 use kab_evidence::record::{RunState, Verdict};
 
-use crate::common::Sandbox;
+use super::shared_cluster::SharedCluster;
+use crate::common::{SHORT_QUICKSTART, Sandbox};
 
 /// Rate and claims are those of the built-in scenario, and the load is just long enough for the claims. The timeouts are
 /// longer, because the informer of a debug build can fall a minute behind on an overloaded machine.
@@ -94,7 +95,9 @@ fn a_dry_run_starts_nothing() {
 fn too_few_samples_are_inconclusive_and_exit_3() {
     let sandbox = Sandbox::new();
     let few = ["steps.fill.seed.count=5", "steps.write.load.duration=500ms"];
-    let ended = sandbox.repeat_if_late(|| sandbox.short_quickstart(&few).wait());
+    let sets = [&SHORT_QUICKSTART[..], &few].concat();
+    let cluster = SharedCluster::take();
+    let ended = sandbox.repeat_if_late(|| cluster.run(&sandbox, &["quickstart"], &sets));
     assert_eq!(ended.code, Some(3), "{}", ended.stderr);
     // Only the control check is decided: it detects deleted objects with any number of samples.
     let verdicts = sandbox.record().verdicts;

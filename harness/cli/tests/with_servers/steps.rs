@@ -2,6 +2,7 @@
 
 use kab_evidence::record::Verdict;
 
+use super::shared_cluster::SharedCluster;
 use crate::common::Sandbox;
 
 const SCENARIO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/with_servers/steps.yaml");
@@ -29,7 +30,8 @@ const ROLLING: &str = "harness/cli/tests/with_servers/rolling.yaml";
 #[test]
 fn loads_replace_their_objects_and_requests_send_their_fields() {
     let sandbox = Sandbox::new();
-    let output = sandbox.repeat_if_late(|| sandbox.run(&[ROLLING], &[]).wait());
+    let cluster = SharedCluster::take();
+    let output = sandbox.repeat_if_late(|| cluster.run(&sandbox, &[ROLLING], &[]));
     let record = sandbox.completed_record(&output);
     let verdicts: Vec<_> = record.verdicts.iter().map(|found| found.verdict).collect();
     assert_eq!(verdicts, [Verdict::Confirmed; 2], "{}", output.stderr);
@@ -39,7 +41,8 @@ fn loads_replace_their_objects_and_requests_send_their_fields() {
 fn a_field_that_an_item_lacks_stops_the_run() {
     let sandbox = Sandbox::new();
     let set = "steps.old.request.path=/{item:spec.colour}";
-    let output = sandbox.run(&[ROLLING, "--set", set], &[]).wait();
+    let cluster = SharedCluster::take();
+    let output = cluster.run(&sandbox, &[ROLLING], &[set]);
     assert!(
         output.stderr.contains("has no text, number or boolean at spec.colour"),
         "{}",

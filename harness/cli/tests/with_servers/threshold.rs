@@ -2,7 +2,8 @@
 
 use serde_json::Value;
 
-use crate::common::{KabProcess, Sandbox};
+use super::shared_cluster::SharedCluster;
+use crate::common::Sandbox;
 
 const SCENARIO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/threshold.yaml");
 
@@ -10,8 +11,8 @@ const SCENARIO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/threshold.yam
 fn the_highest_number_that_works_is_found() {
     let sandbox = Sandbox::new();
     let out = sandbox.out();
-    let ended =
-        KabProcess::start(sandbox.kab(&["run", SCENARIO, "--out", out.to_str().unwrap()])).wait();
+    let cluster = SharedCluster::take();
+    let ended = cluster.run(&sandbox, &[SCENARIO], &[]);
     sandbox.completed_record(&ended);
     let report = std::fs::read_to_string(out.join("report.json")).unwrap();
     let report: Value = serde_json::from_str(&report).unwrap();

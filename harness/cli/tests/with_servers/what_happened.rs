@@ -2,6 +2,7 @@
 
 use kab_evidence::record::Verdict;
 
+use super::shared_cluster::SharedCluster;
 use crate::common::{Sandbox, validity_problems};
 
 const SCENARIO: &str =
@@ -28,7 +29,8 @@ fn a_load_that_mostly_changes_nothing_is_invalid_unless_a_claim_reads_that() {
     let text = std::fs::read_to_string(SCENARIO).unwrap();
     let file = sandbox.path().join("writes.yaml");
     std::fs::write(&file, text.split_once("    - { name: many,").unwrap().0).unwrap();
-    let output = sandbox.run(&[file.to_str().unwrap()], &[claims]).wait();
+    let cluster = SharedCluster::take();
+    let output = cluster.run(&sandbox, &[file.to_str().unwrap()], &[claims]);
     let record = sandbox.completed_record(&output);
     let problems: Vec<_> = validity_problems(&record.cells[0]).collect();
     assert!(

@@ -4,7 +4,8 @@ use kab_evidence::oplog::{OpRecord, Outcome};
 use kab_evidence::record::Verdict;
 use rustix::process::Signal;
 
-use crate::common::{KabProcess, Sandbox, kill};
+use super::shared_cluster::SharedCluster;
+use crate::common::{Sandbox, kill};
 
 const SHORT: [&str; 6] = [
     "steps.fill.seed.count=20",
@@ -18,9 +19,7 @@ const SHORT: [&str; 6] = [
 
 const POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(10);
 
-fn start(sandbox: &Sandbox) -> KabProcess {
-    sandbox.run(&["quickstart", "--workers", "2"], &SHORT)
-}
+const TWO_WORKERS: [&str; 3] = ["quickstart", "--workers", "2"];
 
 fn logged_writes(sandbox: &Sandbox, file: &str) -> Vec<OpRecord> {
     let path = sandbox.out().join("cells/naive").join(file);
@@ -32,7 +31,8 @@ fn logged_writes(sandbox: &Sandbox, file: &str) -> Vec<OpRecord> {
 #[test]
 fn two_workers_send_one_load() {
     let sandbox = Sandbox::new();
-    let ended = sandbox.repeat_if_late(|| start(&sandbox).wait());
+    let cluster = SharedCluster::take();
+    let ended = sandbox.repeat_if_late(|| cluster.run(&sandbox, &TWO_WORKERS, &SHORT));
     let record = sandbox.record();
     assert!(record.cells[0].validity.is_valid(), "{}", ended.stderr);
     assert!(record.scenario.set.contains(&"steps.write.load.workers=2".to_owned()));
@@ -50,7 +50,7 @@ fn two_workers_send_one_load() {
 #[test]
 fn a_killed_worker_is_reported_and_its_operations_are_logged() {
     let sandbox = Sandbox::new();
-    let mut kab = start(&sandbox);
+    let mut kab = sandbox.run(&TWO_WORKERS, &SHORT);
     kab.await_line(r#"step "write""#);
     kab.await_line("the load is split across 2 processes");
     let ports = sandbox.ports();

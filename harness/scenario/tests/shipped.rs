@@ -1,8 +1,9 @@
 //! Tests the built-in scenarios and suites: each can be planned, and each risk has all the fields
 //! that reports show.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::{LazyLock, OnceLock};
 
 use kab_scenario::measure::Declared;
 use kab_scenario::model::Headline;
@@ -15,6 +16,18 @@ fn names(folder: &Path) -> BTreeSet<String> {
     let files = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let yaml = files.filter(|path| path.extension().is_some_and(|e| e == "yaml"));
     yaml.map(|path| path.file_stem().unwrap().to_str().unwrap().to_owned()).collect()
+}
+
+/// Loads the suite once for all tests.
+fn built_in_suite(name: &str) -> &'static LoadedSuite {
+    static SUITES: LazyLock<BTreeMap<String, OnceLock<LoadedSuite>>> = LazyLock::new(|| {
+        let names = names(&Path::new(SCENARIOS).join("suites"));
+        names.into_iter().map(|name| (name, OnceLock::new())).collect()
+    });
+    SUITES[name].get_or_init(|| {
+        load_suite(name, &[], &[])
+            .unwrap_or_else(|errors| panic!("{}", errors.render(kab_scenario::Style::Plain)))
+    })
 }
 
 #[test]
@@ -34,11 +47,7 @@ fn every_risk_has_its_evidence_its_arms_and_a_control() {
         "sizes",
         "long-run",
     ]
-    .map(|name| {
-        load_suite(name, &[], &[]).unwrap_or_else(|errors| {
-            panic!("{}", errors.render(kab_scenario::Style::Plain));
-        })
-    });
+    .map(built_in_suite);
     let runs = || suites.iter().flat_map(|suite| &suite.runs);
     let mut errors = Vec::new();
     for run in runs() {
@@ -89,8 +98,8 @@ fn every_risk_has_its_evidence_its_arms_and_a_control() {
 
 #[test]
 fn every_suite_can_be_run() {
-    for name in names(&Path::new(SCENARIOS).join("suites")).iter().filter(|n| *n != "nightly") {
-        let suite = load_suite(name, &[], &[]).unwrap();
+    for name in &names(&Path::new(SCENARIOS).join("suites")) {
+        let suite = built_in_suite(name);
         assert!(!suite.runs.is_empty());
         assert_eq!(&suite.suite.metadata.name, name);
     }
@@ -162,10 +171,11 @@ fn only_some_requests_of_a_history_are_writes() {
 
 #[test]
 fn kind_runs_every_nightly_scenario_with_one_etcd_and_one_api_server() {
-    let names = |sets: &[String]| -> BTreeSet<String> {
-        load_suite("nightly", sets, &[]).unwrap().runs.into_iter().map(|run| run.name).collect()
+    let names = |suite: &LoadedSuite| -> BTreeSet<String> {
+        suite.runs.iter().map(|run| run.name.clone()).collect()
     };
-    let (local, kind) = (names(&[]), names(&["cluster.provider=kind".to_owned()]));
+    let kind = names(&load_suite("nightly", &["cluster.provider=kind".to_owned()], &[]).unwrap());
+    let local = names(built_in_suite("nightly"));
     let several = [
         "consistency",
         "crash-durability-of-three",
@@ -187,7 +197,7 @@ fn kind_runs_every_nightly_scenario_with_one_etcd_and_one_api_server() {
 
 #[test]
 fn the_nightly_suite_includes_the_five_families() {
-    let nightly = load_suite("nightly", &[], &[]).unwrap();
+    let nightly = built_in_suite("nightly");
     for family in ["load", "etcd", "watches", "rbac", "conflicts"] {
         let mut runs = kab_scenario::suite::list_suite(family).unwrap();
         runs.retain(|run| !nightly.moved.contains_key(&run.name));

@@ -7,7 +7,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use kab_scenario::load_suite;
+use kab_scenario::suite::list_suite;
 use kab_test_needs::needs;
 use serde_json::{Value, json};
 
@@ -43,7 +43,7 @@ fn store_run(to: &Path, day: u8, is_worse: bool) {
 fn store_night(sandbox: &Sandbox, day: u8, runs: impl Fn(&str) -> bool) -> PathBuf {
     let night = sandbox.path().join(format!("night-{day}"));
     for (folder, suite) in SUITES.into_iter().chain([("families", "families")]) {
-        let names = load_suite(suite, &[], &[]).unwrap().runs.into_iter().map(|run| run.name);
+        let names = list_suite(suite).unwrap().into_iter().map(|run| run.name);
         let names: Vec<_> = names.filter(|name| runs(name)).collect();
         names.iter().for_each(|name| store_run(&night.join(folder).join(name), day, false));
         let mut record = read_json(&Path::new(ROOT).join(STORED).join("suite.json"));

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
+use std::sync::{Arc, Mutex};
 
 use kab_evidence::record::Verdict;
 use kab_report::publish::{Publication, RunData};
@@ -35,8 +36,19 @@ fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
 }
 
-fn run(folder: &str) -> RunData {
-    RunData::read(&Path::new(ROOT).join("reports").join(folder)).unwrap().expect(folder)
+/// Returns the run in this folder of `reports`, if there is one. All tests share what was read.
+fn find_run(folder: &str) -> Option<Arc<RunData>> {
+    static RUNS: Mutex<BTreeMap<String, Arc<RunData>>> = Mutex::new(BTreeMap::new());
+    if let Some(run) = RUNS.lock().unwrap().get(folder) {
+        return Some(Arc::clone(run));
+    }
+    let run = Arc::new(RunData::read(&Path::new(ROOT).join("reports").join(folder)).unwrap()?);
+    RUNS.lock().unwrap().insert(folder.to_owned(), Arc::clone(&run));
+    Some(run)
+}
+
+fn run(folder: &str) -> Arc<RunData> {
+    find_run(folder).expect(folder)
 }
 
 #[test]
@@ -44,13 +56,16 @@ fn each_result_in_words_is_still_the_published_one() {
     let yaml = kab_scenario::parse_yaml("quoted.yaml", read("harness/cli/tests/slow/quoted.yaml"))
         .unwrap();
     let Guards { verdicts, limits } = serde_json::from_value(yaml).unwrap();
+    let mut evaluated = BTreeMap::new();
     for (file, guards) in &verdicts {
         for Guard { words, run: folder, claim, verdict } in guards {
             assert!(
                 read(file).contains(words),
                 "{file} no longer says {words:?}; remove this guard"
             );
-            let verdicts = run(folder).evaluated_by(kab_verdict::reevaluate).record.verdicts;
+            let verdicts = evaluated.entry(folder).or_insert_with(|| {
+                run(folder).evaluated_by(kab_verdict::reevaluate).record.verdicts
+            });
             let mut steady = verdicts.iter().filter(|found| found.varies().is_none());
             assert!(
                 steady.any(|found| found.claim == *claim && found.verdict == *verdict),
@@ -248,10 +263,9 @@ fn the_durations_are_those_of_the_published_runs_and_a_night_fits_its_job() {
             .unwrap();
         let of_suite = seconds.entry(record.suite).or_default();
         for entry in record.runs {
-            let folder = Path::new(ROOT).join("reports").join(suite).join(&entry.name);
-            let Some(data) = RunData::read(&folder).unwrap() else { continue };
+            let Some(data) = find_run(&format!("{suite}/{}", entry.name)) else { continue };
             // The night runs one round.
-            let record = data.report.record;
+            let record = &data.report.record;
             let end = record.ended.unwrap().since(record.clock_of(record.last_part()).monotonic);
             of_suite.insert(entry.name, end.as_secs());
         }

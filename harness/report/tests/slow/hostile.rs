@@ -1,6 +1,8 @@
 //! Tests HTML escaping. Names and messages come from untrusted files and processes, and must never change the
 //! structure of the page.
 
+use std::sync::LazyLock;
+
 use kab_evidence::event::{Event, EventKind};
 use kab_report::output::html::html;
 use kab_report::page::Page;
@@ -83,9 +85,10 @@ fn page(text: &str) -> String {
     html(&Page::of(&evaluated(text))).unwrap()
 }
 
+static HARMLESS: LazyLock<Vec<String>> = LazyLock::new(|| structure(&page("harmless")));
+
 #[test]
 fn known_attacks_stay_text() {
-    let plain = structure(&page("harmless"));
     for attack in [
         "<script>alert(1)</script>",
         "\"><img src=x onerror=alert(1)>",
@@ -99,7 +102,7 @@ fn known_attacks_stay_text() {
         "]]>",
     ] {
         let page = page(attack);
-        assert_eq!(structure(&page), plain, "{attack}");
+        assert_eq!(structure(&page), *HARMLESS, "{attack}");
         assert!(!page.contains("<script"), "{attack}");
     }
 }
@@ -119,6 +122,6 @@ proptest! {
     #[test]
     fn any_text_stays_text(text in "[<>\"'&`=/ a-z\\PC]{1,40}") {
         prop_assume!(!text.trim().is_empty());
-        prop_assert_eq!(structure(&page(&text)), structure(&page("harmless")));
+        prop_assert_eq!(&structure(&page(&text)), &*HARMLESS);
     }
 }

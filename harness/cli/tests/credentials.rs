@@ -113,6 +113,7 @@ fn a_plan_and_a_mistake_beside_a_credential_do_not_show_it() {
 mod with_servers {
     use kab_evidence::folder::RunFolder;
     use kab_evidence::record::Verdict;
+    use kab_test_needs::needs;
 
     use super::*;
     use crate::with_servers::shared_cluster::SharedCluster;
@@ -190,6 +191,7 @@ mod with_servers {
         assert_eq!(repeat.verdicts[0].verdict, Verdict::Refuted, "{printed}");
     }
 
+    #[needs(variants)]
     #[test]
     fn a_resumed_run_gets_its_credentials_from_the_original_file() {
         let sandbox = Sandbox::new();

@@ -66,6 +66,7 @@ fn the_scenarios_and_fragments_of_each_manual_pass_a_dry_run() {
 }
 
 /// The night tries the other scenarios, too.
+#[needs(variants)]
 #[test]
 fn old_paths_pass_a_dry_run_if_their_step_is_gone_or_has_another_verb() {
     assert_each("sets", |sandbox, block| {

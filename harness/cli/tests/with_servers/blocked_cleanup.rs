@@ -1,6 +1,7 @@
 //! Tests a run on a cluster that cannot delete namespaces, because a conversion webhook is dead.
 
 use kab_lab::local::{Client, ComponentSpec};
+use kab_test_needs::needs;
 use serde_json::json;
 
 use super::existing::Cluster;
@@ -27,6 +28,7 @@ fn install_crd_with_dead_conversion(cluster: &Cluster) {
     cluster.create("/apis/a.test/v1/namespaces/default/notes", &note);
 }
 
+#[needs(variants)]
 #[test]
 fn results_come_first_the_blocker_is_named_and_other_runs_only_mention_the_leftovers() {
     let sandbox = Sandbox::new();

@@ -1,5 +1,6 @@
 //! Operates the recommended design, as its manual says and as its users might by mistake.
 
+use kab_test_needs::needs;
 use serde_json::json;
 
 use super::existing::Cluster;
@@ -7,6 +8,7 @@ use crate::common::{Sandbox, assert_exit};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
+#[needs(variants)]
 #[test]
 fn no_operation_loses_an_order_or_hangs() {
     let sandbox = Sandbox::new();
@@ -14,6 +16,7 @@ fn no_operation_loses_an_order_or_hangs() {
     assert_exit(&sandbox.output(&["run", "design-operations", "--out", out.to_str().unwrap()]), 0);
 }
 
+#[needs(variants)]
 #[test]
 fn the_guards_of_a_run_do_not_block_its_cleanup_but_those_of_the_cluster_do() {
     const CRDS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";

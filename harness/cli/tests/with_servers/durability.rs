@@ -8,6 +8,7 @@ use kab_evidence::event::EventKind;
 use kab_evidence::folder::RunFolder;
 use kab_evidence::lock::RunLock;
 use kab_evidence::record::{RunState, Verdict};
+use kab_test_needs::needs;
 use rustix::process::Signal;
 
 use crate::common::{KabProcess, Sandbox, assert_exit, is_send_delay, validity_problems};
@@ -159,6 +160,7 @@ fn killed_and_resumed(seed: u64) {
     assert_complete(&sandbox, parts);
 }
 
+#[needs(variants)]
 #[test]
 fn resume_keeps_finished_cells_and_sets_unfinished_ones_aside() {
     let sandbox = Sandbox::new();
@@ -231,6 +233,7 @@ fn resume_rejects_missing_changed_and_locked_runs() {
     drop(lock);
 }
 
+#[needs(variants)]
 #[test]
 fn an_interrupted_run_keeps_its_verdicts_and_resumes() {
     let sandbox = Sandbox::new();

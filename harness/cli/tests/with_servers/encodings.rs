@@ -4,6 +4,7 @@
 use kab_evidence::folder::RunFolder;
 use kab_evidence::jsonl;
 use kab_evidence::oplog::{OpKind, OpRecord, Outcome};
+use kab_test_needs::needs;
 use kab_verdict::CellMeasurements;
 
 use super::shared_cluster::SharedCluster;
@@ -50,6 +51,7 @@ fn built_in_kinds_use_protobuf_and_cbor_falls_back_to_json() {
     assert!(report.contains("requests with format cbor"), "{report}");
 }
 
+#[needs(variants)]
 #[test]
 fn cbor_works_with_its_feature_gate() {
     let sandbox = Sandbox::new();

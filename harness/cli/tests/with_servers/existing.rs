@@ -9,6 +9,7 @@ use kab_lab::assets::Finder;
 use kab_lab::local::{Client, ComponentSpec, Local, LocalSpec};
 use kab_lab::process::Supervisor;
 use kab_lab::progress::Silent;
+use kab_test_needs::needs;
 use serde_json::{Value, json};
 
 use super::shared_cluster::SharedCluster;
@@ -157,6 +158,7 @@ fn a_cluster_without_a_controller_manager_is_left_as_it_was() {
 
 const COPIES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/copies.yaml");
 
+#[needs(variants)]
 #[test]
 fn copies_are_made_with_access_to_etcd() {
     let sandbox = Sandbox::new();
@@ -258,6 +260,7 @@ fn assert_listed_permissions_suffice(
     assert_eq!(sandbox.lab_files(), Vec::<PathBuf>::new());
 }
 
+#[needs(variants)]
 #[test]
 fn an_account_needs_the_permissions_that_kab_names() {
     // The same control plane as `kab up` starts. Direct loads use service accounts with a separate role.
@@ -271,6 +274,7 @@ fn without_a_controller_manager_an_account_needs_more_and_kab_names_it() {
     assert_listed_permissions_suffice(None, &["--system", "hardened"]);
 }
 
+#[needs(variants)]
 #[test]
 fn an_unreachable_cluster_can_be_forgotten_and_does_not_block_cleanup() {
     let sandbox = Sandbox::new();

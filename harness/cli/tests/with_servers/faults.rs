@@ -53,6 +53,7 @@ fn killed_apiserver() {
     super::server_metrics::assert_gap(&assert_kill_invalidates_run(&["kube-apiserver"]));
 }
 
+#[needs(variants)]
 #[test]
 fn an_apiserver_that_may_exit_is_started_again() {
     let sandbox = Sandbox::new();
@@ -80,6 +81,7 @@ fn killed_etcd() {
     assert_kill_invalidates_run(&["etcd"]);
 }
 
+#[needs(variants)]
 #[test]
 fn killed_webhook_gateway_and_informer() {
     assert_kill_invalidates_run(&["webhook", "gateway", "informer"]);
@@ -107,6 +109,7 @@ fn interrupted() {
     assert_signal_interrupts_run(Signal::INT);
 }
 
+#[needs(variants)]
 #[test]
 fn terminated() {
     assert_signal_interrupts_run(Signal::TERM);

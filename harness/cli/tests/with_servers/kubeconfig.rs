@@ -9,6 +9,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use kab_evidence::record::Verdict;
 use kab_lab::certificate::for_hosts;
 use kab_lab::local::LocalSpec;
+use kab_test_needs::needs;
 use serde_json::{Value, json};
 use tokio::net::TcpSocket;
 
@@ -152,6 +153,7 @@ fn every_connection_takes_the_configured_way() {
     }
 }
 
+#[needs(variants)]
 #[test]
 fn a_broken_connection_is_an_error_and_gives_no_verdict() {
     let sandbox = Sandbox::new();

@@ -3,6 +3,7 @@
 use std::fs;
 
 use kab_evidence::record::Verdict;
+use kab_test_needs::needs;
 
 use super::shared_cluster::SharedCluster;
 use crate::common::{KabProcess, Sandbox, assert_exit};
@@ -28,6 +29,7 @@ fn run(sandbox: &Sandbox, scenario: &str, extra_args: &[&str], cluster: Option<&
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
 }
 
+#[needs(variants)]
 #[test]
 fn the_smallest_scenario_runs() {
     let sandbox = example_files();

@@ -58,6 +58,7 @@ fn a_server_above_its_limit_is_killed_and_started_again() {
     assert_eq!(run(&[FLOOD[0], FLOOD[1], crash]).0, [Verdict::Confirmed; 2]);
 }
 
+#[needs(variants)]
 #[test]
 fn a_server_below_its_limit_is_not_and_watchers_return_with_streamed_lists() {
     let (verdicts, report) =
@@ -87,6 +88,7 @@ fn a_kill_that_ends_the_steps_is_a_result_and_confirms_nothing_else() {
     assert!(sandbox.read("report.md").contains("could evaluate these control checks"));
 }
 
+#[needs(variants)]
 #[test]
 fn a_wrong_manifest_after_a_kill_is_not_blamed_on_the_memory() {
     let sandbox = Sandbox::new();
@@ -104,6 +106,7 @@ fn a_wrong_manifest_after_a_kill_is_not_blamed_on_the_memory() {
 }
 
 /// The first API server rejects the manifest while the second one waits for its restart.
+#[needs(variants)]
 #[test]
 fn an_invalid_request_counts_even_during_an_outage() {
     let sandbox = Sandbox::new();

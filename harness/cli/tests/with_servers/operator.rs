@@ -21,6 +21,7 @@ fn webhooks_status_and_conditions_of_own_objects_work() {
     assert_eq!(confirmed.count(), 5, "{:#?}\n{}", record.verdicts, ended.stderr);
 }
 
+#[needs(variants)]
 #[test]
 fn an_operator_that_does_not_work_ends_a_suite_with_its_log_and_advice() {
     let sandbox = Sandbox::new();
@@ -113,6 +114,7 @@ fn planted_faults_of_an_operator_are_found_and_no_others() {
     assert!(role.contains("resources: [\"coupons/status\"], verbs: [patch]"), "{role}");
 }
 
+#[needs(variants)]
 #[test]
 fn a_condition_that_holds_without_the_operator_ends_the_run() {
     let sandbox = Sandbox::new();
@@ -162,6 +164,7 @@ fn init_selects_a_crd_of_a_project_and_copies_its_sample() {
     assert!(text.contains("uses: 42") && text.contains("{args}"), "{text}");
 }
 
+#[needs(variants)]
 #[test]
 fn the_smallest_role_is_completed_by_its_test_and_fails_if_the_operator_does() {
     let sandbox = Sandbox::new();

@@ -10,6 +10,7 @@ use crate::common::Sandbox;
 const SUITE: &str = concat!("suite:", env!("CARGO_MANIFEST_DIR"), "/tests/operator-suite.yaml");
 const CHILDREN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/operator-children.yaml");
 
+#[needs(variants)]
 #[test]
 fn planted_bugs_are_named_and_correct_operators_pass() {
     let sandbox = Sandbox::new();

@@ -6,6 +6,7 @@ use std::mem::discriminant;
 use kab_evidence::jsonl;
 use kab_evidence::record::Verdict;
 use kab_history::{Operation, Response};
+use kab_test_needs::needs;
 
 use crate::common::{KabProcess, Sandbox};
 
@@ -32,6 +33,7 @@ fn record(setup: &str, faults: &str, condition: &str) -> Vec<Operation> {
         .values
 }
 
+#[needs(variants)]
 #[test]
 fn etcd_is_valid_under_faults_and_each_api_server_gets_each_kind_of_request() {
     let history = record(

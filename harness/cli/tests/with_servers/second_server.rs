@@ -50,6 +50,7 @@ fn verdicts(sets: &[&str]) -> Vec<Verdict> {
     record.verdicts.iter().map(|found| found.verdict).collect()
 }
 
+#[needs(variants)]
 #[test]
 fn only_a_load_balancer_spreads_the_watchers_and_hides_a_crash() {
     let replicas = "cluster.apiserver.replicas=2";

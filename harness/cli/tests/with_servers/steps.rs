@@ -1,6 +1,7 @@
 //! Runs the steps that no other test runs without containers.
 
 use kab_evidence::record::Verdict;
+use kab_test_needs::needs;
 
 use super::shared_cluster::SharedCluster;
 use crate::common::Sandbox;
@@ -16,6 +17,7 @@ fn each_step_finds_what_is_known() {
     assert_eq!(verdicts, [Verdict::Confirmed; 5], "{}", output.stderr);
 }
 
+#[needs(variants)]
 #[test]
 fn an_own_crd_keeps_its_status_its_counter_and_its_restored_objects() {
     let sandbox = Sandbox::new();

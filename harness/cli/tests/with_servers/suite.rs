@@ -7,6 +7,7 @@ use kab_evidence::folder::RunFolder;
 use kab_evidence::record::RunState;
 use kab_lab::assets::ServerFinder;
 use kab_lab::progress::Silent;
+use kab_test_needs::needs;
 use rustix::process::Signal;
 
 use crate::common::{KabProcess, Sandbox, assert_exit};
@@ -200,6 +201,7 @@ fn requirements_are_shown_before_anything_starts() {
     assert!(!sandbox.out().exists());
 }
 
+#[needs(variants)]
 #[test]
 fn a_suite_lists_what_the_machine_cannot_run_and_resumes_it_later() {
     let sandbox = Sandbox::new();
@@ -223,6 +225,7 @@ fn a_suite_lists_what_the_machine_cannot_run_and_resumes_it_later() {
     assert_eq!(has_reason(), [false; 5]);
 }
 
+#[needs(variants)]
 #[test]
 fn an_optional_baseline_is_left_out_if_postgresql_is_missing() {
     let sandbox = Sandbox::new();

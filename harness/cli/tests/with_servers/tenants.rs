@@ -1,6 +1,7 @@
 //! Tests steps that spread over namespaces, on a cluster that outlives the run.
 
 use kab_evidence::record::Verdict;
+use kab_test_needs::needs;
 use serde_json::json;
 
 use super::shared_cluster::SharedCluster;
@@ -32,6 +33,7 @@ fn counts_checks_and_the_cleanup_cover_all_namespaces_and_spare_those_of_the_use
     assert_eq!(namespaces(), ["kab01-1"]);
 }
 
+#[needs(variants)]
 #[test]
 fn each_watcher_of_a_share_gets_only_its_objects() {
     let sandbox = Sandbox::new();

@@ -32,7 +32,7 @@ fn up_prints_a_kubeconfig_and_down_removes_everything() {
     assert_eq!(again.status.code(), Some(4), "there is nothing to stop any more");
 }
 
-#[needs(kubectl)]
+#[needs(kubectl, variants)]
 #[test]
 fn kubectl_works_with_the_kubeconfig() {
     let sandbox = Sandbox::new();
@@ -45,6 +45,7 @@ fn kubectl_works_with_the_kubeconfig() {
     }
 }
 
+#[needs(variants)]
 #[test]
 fn killing_kab_hold_stops_the_control_plane() {
     let sandbox = Sandbox::new();

@@ -18,12 +18,13 @@ pub(super) fn run_outage(sandbox: &Sandbox, args: &[&str]) {
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
 }
 
+#[needs(variants)]
 #[test]
 fn a_scenario_can_kill_the_webhook_of_a_users_kind() {
     run_outage(&Sandbox::new(), &[]);
 }
 
-#[needs(kubectl, jq)]
+#[needs(kubectl, jq, variants)]
 #[test]
 fn first_aid_finds_a_loop_and_stops_several_accounts() {
     let sandbox = Sandbox::new();

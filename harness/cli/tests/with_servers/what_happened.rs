@@ -1,6 +1,7 @@
 //! Tests that a run neither counts what did not happen, nor reports problems that kab itself caused.
 
 use kab_evidence::record::Verdict;
+use kab_test_needs::needs;
 
 use super::shared_cluster::SharedCluster;
 use crate::common::{Sandbox, validity_problems};
@@ -40,6 +41,7 @@ fn a_load_that_mostly_changes_nothing_is_invalid_unless_a_claim_reads_that() {
     assert_eq!(output.code, Some(3));
 }
 
+#[needs(variants)]
 #[test]
 fn deletes_that_no_watcher_receives_are_expected_and_an_empty_list_has_no_attempts() {
     let sandbox = Sandbox::new();

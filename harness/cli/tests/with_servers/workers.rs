@@ -2,6 +2,7 @@
 
 use kab_evidence::oplog::{OpRecord, Outcome};
 use kab_evidence::record::Verdict;
+use kab_test_needs::needs;
 use rustix::process::Signal;
 
 use super::shared_cluster::SharedCluster;
@@ -47,6 +48,7 @@ fn two_workers_send_one_load() {
     assert_eq!(stored.verdict, Verdict::Confirmed, "{}", stored.reason);
 }
 
+#[needs(variants)]
 #[test]
 fn a_killed_worker_is_reported_and_its_operations_are_logged() {
     let sandbox = Sandbox::new();
@@ -80,7 +82,7 @@ fn a_killed_worker_is_reported_and_its_operations_are_logged() {
 }
 
 /// Since Docker 29.5, each node has a time namespace of its own. The test starts itself in one.
-#[kab_test_needs::needs(root)]
+#[needs(root)]
 #[test]
 fn a_time_namespace_is_another_clock_only_with_an_offset() {
     const NAME: &str = "a_time_namespace_is_another_clock_only_with_an_offset";

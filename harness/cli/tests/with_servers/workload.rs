@@ -1,6 +1,7 @@
 //! Tests bulk seeding and raw subscribers, which the scenario `workload` uses to give all systems the same load.
 
 use kab_evidence::record::Verdict;
+use kab_test_needs::needs;
 
 use crate::common::{KabProcess, Sandbox};
 
@@ -49,6 +50,7 @@ fn each_system_has_all_objects_and_each_subscriber_receives_every_change() {
     assert_eq!(confirmed(&[]), ["stored", "stored", "received", "received"]);
 }
 
+#[needs(variants)]
 #[test]
 fn nats_accepts_more_subscribers_than_its_default_limit() {
     let (count, all) = ("steps.listen.subscribe.count=1001", "watch.delivered == 30030");

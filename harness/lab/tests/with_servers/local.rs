@@ -9,6 +9,7 @@ use std::time::Duration;
 use kab_lab::assets::Component;
 use kab_lab::local::{Client, ComponentSpec, LabError, LinkState, Local, LocalSpec};
 use kab_lab::process::Supervisor;
+use kab_test_needs::needs;
 use rustix::process::Signal;
 use support::{Footprint, TIMEOUT, start};
 
@@ -75,6 +76,7 @@ async fn direct_etcd_writes_are_visible_and_never_overwrite(lab: &Local) {
     assert_eq!(lab.etcd().stored_value(&key("nobody")).await.unwrap(), None);
 }
 
+#[needs(variants)]
 #[tokio::test(flavor = "multi_thread")]
 async fn restore_discards_writes_after_backup() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
@@ -94,6 +96,7 @@ async fn restore_discards_writes_after_backup() {
     lab.stop_now().await;
 }
 
+#[needs(variants)]
 #[tokio::test]
 async fn unexpected_exit_includes_log_tail() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
@@ -145,6 +148,7 @@ async fn leadership_returns_to_the_first_member(lab: &Local) {
     tokio::time::timeout(TIMEOUT, leads(&own)).await.unwrap();
 }
 
+#[needs(variants)]
 #[tokio::test]
 async fn three_members_outlive_the_loss_of_one_and_not_of_two() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
@@ -188,6 +192,7 @@ async fn three_members_outlive_the_loss_of_one_and_not_of_two() {
     lab.stop_now().await;
 }
 
+#[needs(variants)]
 #[tokio::test]
 async fn concurrent_labs_are_independent() {
     let (one, two) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
@@ -205,6 +210,7 @@ async fn concurrent_labs_are_independent() {
     footprint.assert_gone();
 }
 
+#[needs(variants)]
 #[tokio::test]
 async fn dropping_supervisor_stops_lab() {
     let dir = tempfile::tempdir().unwrap();

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use kab_lab::process::ProcessId;
 use kab_lab::state::{DownOutcome, LabRecord, Labs, StateError, start_keeper};
+use kab_test_needs::needs;
 use rustix::process::{Pid, Signal, kill_process};
 use support::{Footprint, TIMEOUT, assets};
 
@@ -42,6 +43,7 @@ impl Owner {
     }
 }
 
+#[needs(variants)]
 #[test]
 fn nothing_is_left_after_sigterm() {
     let owner = Owner::start("clean");
@@ -51,6 +53,7 @@ fn nothing_is_left_after_sigterm() {
     assert!(!owner.folder.exists());
 }
 
+#[needs(variants)]
 #[test]
 fn nothing_is_left_after_ctrl_c() {
     let owner = Owner::start("clean");
@@ -60,6 +63,7 @@ fn nothing_is_left_after_ctrl_c() {
     assert!(!owner.folder.exists());
 }
 
+#[needs(variants)]
 #[test]
 fn nothing_is_left_after_a_panic() {
     let owner = Owner::start("panic");
@@ -69,6 +73,7 @@ fn nothing_is_left_after_a_panic() {
     assert!(!owner.folder.exists());
 }
 
+#[needs(variants)]
 #[test]
 fn no_process_is_left_after_an_exit_without_destructors() {
     let owner = Owner::start("exit");
@@ -101,6 +106,7 @@ fn down_ends_the_owner_and_all_of_its_lab() {
     assert!(matches!(owner.labs.down("lab"), Err(StateError::NoSuchLab { .. })));
 }
 
+#[needs(variants)]
 #[test]
 fn a_component_that_dies_ends_the_lab() {
     let owner = Owner::start("clean");

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use kab_scenario::model::Spec;
 use kab_scenario::suite::list_suite;
 use kab_scenario::{Plan, Style, load, load_suite, load_text};
+use kab_test_needs::needs;
 
 #[test]
 fn old_scenarios_can_be_planned() {
@@ -27,6 +28,7 @@ fn old_scenarios_can_be_planned() {
     assert_eq!(planned, 68);
 }
 
+#[needs(variants)]
 #[test]
 fn old_suites_can_be_planned() {
     for name in [
@@ -92,6 +94,7 @@ fn old_documented_arguments_can_be_planned() {
     assert!(why_not_planned("quickstart steps.fill3.seed.count=1").is_some());
 }
 
+#[needs(variants)]
 #[test]
 fn scenarios_still_support_their_providers() {
     assert_planned("e29a8d0/providers.txt");

@@ -3,6 +3,7 @@
 //! when the true p99 is close to 1 s.
 
 use kab_stats::{Percentile, Series};
+use kab_test_needs::needs;
 
 use crate::support::*;
 
@@ -50,6 +51,7 @@ fn assert_bounds(
     assert!(rates.available >= available, "{name}: {rates:?}");
 }
 
+#[needs(variants)]
 #[test]
 fn bounds_hold_for_long_series() {
     for known in [exponential(), lognormal(), autocorrelated(), stalls()] {

@@ -5,6 +5,7 @@
 //! of a finite run is off by one or two. All seeds are fixed.
 
 use kab_stats::{Blocks, Series, Statistic};
+use kab_test_needs::needs;
 
 use crate::support::*;
 
@@ -54,16 +55,19 @@ fn independent_exponential() {
     assert_coverage(&exponential(), false);
 }
 
+#[needs(variants)]
 #[test]
 fn independent_lognormal() {
     assert_coverage(&lognormal(), false);
 }
 
+#[needs(variants)]
 #[test]
 fn autocorrelated_lognormal() {
     assert_coverage(&autocorrelated(), true);
 }
 
+#[needs(variants)]
 #[test]
 fn bursts_of_stalls() {
     assert_coverage(&stalls(), true);
@@ -82,6 +86,7 @@ fn a_short_run_covers_its_p99() {
 
 /// The ordinary bootstrap assumes independent samples, and covers the median in less than 70 % of
 /// the runs.
+#[needs(variants)]
 #[test]
 fn the_ordinary_bootstrap_fails_on_autocorrelated_samples() {
     let known = autocorrelated();

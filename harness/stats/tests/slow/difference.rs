@@ -2,6 +2,7 @@
 #![allow(clippy::cast_possible_truncation)]
 
 use kab_stats::{Difference, Series, Statistic};
+use kab_test_needs::needs;
 
 use crate::support::*;
 
@@ -47,11 +48,13 @@ fn differences_of_medians() {
     assert_error_rate_and_power(P50);
 }
 
+#[needs(variants)]
 #[test]
 fn differences_of_99th_percentiles() {
     assert_error_rate_and_power(P99);
 }
 
+#[needs(variants)]
 #[test]
 fn differences_of_means() {
     assert_error_rate_and_power(Statistic::Mean);

@@ -2,6 +2,7 @@
 
 use kab_stats::ratio::{Measured, ratio};
 use kab_stats::{Percentile, Series, Statistic};
+use kab_test_needs::needs;
 
 use crate::support::autocorrelated_of;
 
@@ -32,6 +33,7 @@ fn alarms(statistic: Statistic, times: f64) -> usize {
 }
 
 /// At the promised rate of 1 %, more than 6 alarms in 200 suites have a probability below 0.5 %.
+#[needs(variants)]
 #[test]
 fn equal_suites_hardly_ever_raise_an_alarm() {
     for statistic in [Statistic::Percentile(Percentile::P50), Statistic::Mean] {

@@ -16,6 +16,7 @@ use kab_backend::entity::{Todo, name_of};
 use kab_backend::system::System;
 use kab_evidence::id::OpId;
 use kab_evidence::span::Span;
+use kab_test_needs::needs;
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 use support::{Instance, Subscriber, SystemConfig, todo};
@@ -335,6 +336,7 @@ async fn teardown_deletes_the_namespace_it_created() {
 }
 
 /// `Defect::SharedWebhook` does the most harm with a webhook that fails closed.
+#[needs(variants)]
 #[tokio::test]
 async fn a_shared_webhook_that_fails_closed_blocks_other_instances() {
     let system = SystemConfig::variant(System::Hardened).with(Defect::SharedWebhook, true);

@@ -6,6 +6,7 @@ use http_body_util::Full;
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use kab_backend::system::System;
 use kab_evidence::clock::Mono;
+use kab_test_needs::needs;
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams};
 use serde_json::{Value, json};
 
@@ -101,6 +102,7 @@ async fn an_outage_gives_marked_reads_and_rejects_only_unsent_writes() {
     }
 }
 
+#[needs(variants)]
 #[tokio::test]
 async fn a_second_outage_undoes_neither_a_delete_nor_the_revocation_of_list() {
     let plane = ControlPlane::start().await;

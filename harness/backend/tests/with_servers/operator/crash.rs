@@ -7,6 +7,7 @@ use kab_backend::pods::OPERATOR_NAMESPACE;
 use kab_backend::standin::StandIn;
 use kab_backend::system::System;
 use kab_evidence::id::OpId;
+use kab_test_needs::needs;
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, PostParams};
 use serde_json::json;
 
@@ -36,6 +37,7 @@ async fn prepare(fixture: &Fixture) -> Api<DynamicObject> {
 }
 
 /// Crashes the operator after each write in turn. Uses processes, because pods would take minutes.
+#[needs(variants)]
 #[tokio::test]
 async fn operator_recovers_from_a_crash_at_any_write() {
     let fixture =

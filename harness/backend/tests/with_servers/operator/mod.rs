@@ -9,11 +9,14 @@ mod inspect;
 mod lifecycle;
 mod rotation;
 
-/// Generates a test for each function and each `PodRuntime`.
+/// Generates a test for each function and each `PodRuntime`. An attribute applies to the test with processes.
 macro_rules! on_both_runtimes {
-    ($($module:ident::$test:ident,)*) => {
+    ($($(#[$need:meta])? $module:ident::$test:ident,)*) => {
         mod processes {
+            use kab_test_needs::needs;
+
             $(
+                $(#[$need])?
                 #[tokio::test]
                 async fn $test() {
                     super::$module::$test(super::cluster::PodRuntime::Processes).await;
@@ -46,11 +49,15 @@ macro_rules! on_both_runtimes {
 
 on_both_runtimes! {
     drift::drift_is_repaired_and_reported,
+    #[needs(variants)]
     drift::unchanged_objects_are_not_written,
+    #[needs(variants)]
     lifecycle::instance_switches_from_policy_to_webhook,
     lifecycle::instance_is_created_and_fully_removed,
+    #[needs(variants)]
     lifecycle::upgrade_does_not_affect_other_instances,
     lifecycle::size_and_version_are_rolled_out,
+    #[needs(variants)]
     lifecycle::rejected_objects_appear_in_conditions,
     rotation::rotation_fails_no_write,
 }

@@ -1,5 +1,6 @@
 //! Who can reach the orders of the recommended design, with two tenants.
 
+use kab_test_needs::needs;
 use serde_json::{Value, json};
 
 use super::plane::Plane;
@@ -33,6 +34,7 @@ fn accounts(inspected: &Inspected) -> Vec<&str> {
     inspected.list("access").iter().map(|row| row["account"].as_str().unwrap()).collect()
 }
 
+#[needs(variants)]
 #[tokio::test(flavor = "multi_thread")]
 async fn the_design_gets_a_warning_only_when_a_tenant_reaches_the_other() {
     let plane = Plane::start(0).await;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures::future::join_all;
+use kab_test_needs::needs;
 use serde_json::json;
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
@@ -26,6 +27,7 @@ async fn round_robin(servers: [String; 2]) -> String {
     url
 }
 
+#[needs(variants)]
 #[tokio::test(flavor = "multi_thread")]
 async fn no_result_depends_on_the_server_that_kab_reaches() {
     let plane = Plane::start(1).await;

@@ -1,5 +1,6 @@
 //! Trials of a change on a local API server.
 
+use kab_test_needs::needs;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
@@ -105,6 +106,7 @@ fn files(objects: &[Value]) -> (Sandbox, [&'static str; 5]) {
     (sandbox, ["next.yaml", "--against", "old.yaml", "--objects", "objects.yaml"])
 }
 
+#[needs(variants)]
 #[test]
 fn a_change_is_no_problem_once_the_objects_fit() {
     // The old schema would have pruned `typo`, so it is not lost now.
@@ -130,6 +132,7 @@ fn a_change_is_no_problem_once_the_objects_fit() {
     inspected.assert_no_content();
 }
 
+#[needs(variants)]
 #[test]
 fn objects_from_a_file_get_the_old_defaults_and_need_their_managed_fields() {
     let mode = |default| {
@@ -214,6 +217,7 @@ fn the_api_server_decides_about_each_crd_of_a_bundle() {
     );
 }
 
+#[needs(variants)]
 #[test]
 fn only_a_change_that_the_api_server_accepts_has_a_tick() {
     let sandbox = Sandbox::new();
@@ -236,6 +240,7 @@ fn only_a_change_that_the_api_server_accepts_has_a_tick() {
     assert!(inspected.text.contains("✓ goods.test.example.com: `spec.more`"), "{}", inspected.text);
 }
 
+#[needs(variants)]
 #[test]
 fn each_cause_of_a_rejection_is_listed() {
     let sandbox = Sandbox::new();
@@ -256,6 +261,7 @@ fn each_cause_of_a_rejection_is_listed() {
     );
 }
 
+#[needs(variants)]
 #[test]
 fn a_new_scale_subresource_rejects_negative_replicas() {
     let (sandbox, args) = files(&[object("Shop", "default", "negative", json!({ "size": -1 }))]);
@@ -268,6 +274,7 @@ fn a_new_scale_subresource_rejects_negative_replicas() {
 }
 
 /// The API server's own behaviour is the judge of what the finding says.
+#[needs(variants)]
 #[tokio::test(flavor = "multi_thread")]
 async fn a_list_that_gets_keys_keeps_omitted_items_unless_the_remedy_is_applied() {
     let plane = Plane::start(0).await;
@@ -311,6 +318,7 @@ async fn a_list_that_gets_keys_keeps_omitted_items_unless_the_remedy_is_applied(
     }
 }
 
+#[needs(variants)]
 #[test]
 fn a_stricter_status_breaks_creates_only_without_the_subresource() {
     let sandbox = Sandbox::new();
@@ -349,6 +357,7 @@ fn a_stricter_status_breaks_creates_only_without_the_subresource() {
 }
 
 /// The API server's own responses to the edits decide what the findings must say.
+#[needs(variants)]
 #[tokio::test(flavor = "multi_thread")]
 async fn an_invalid_value_blocks_the_edits_around_it_and_spoils_no_other_finding() {
     let loose = json!({ "type": "object", "properties": { "a": { "type": "integer" }, "b": { "type": "integer" }, "c": { "type": "integer" } } });

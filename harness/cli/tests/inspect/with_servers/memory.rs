@@ -1,6 +1,7 @@
 //! The checks of the API server's memory, with real watches and the server's own metrics.
 
 use futures::future::join_all;
+use kab_test_needs::needs;
 use serde_json::json;
 
 use super::plane::Plane;
@@ -8,6 +9,7 @@ use crate::inspect::{crd, inspect, object, yaml};
 
 const KIND: &str = "shipments.test.example.com";
 
+#[needs(variants)]
 #[tokio::test(flavor = "multi_thread")]
 async fn kab_foresees_a_storm_and_does_not_load_a_kind_that_may_not_fit() {
     let plane = Plane::start(0).await;

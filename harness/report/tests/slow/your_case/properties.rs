@@ -72,7 +72,7 @@ fn size_after<'a>(words: &str, text: &'a str) -> Option<&'a str> {
     Some(&rest[..end])
 }
 
-#[needs(chromium)]
+#[needs(chromium, variants)]
 #[test]
 fn more_load_or_less_memory_never_gives_a_milder_answer() {
     let variants = |input: Value| {
@@ -93,7 +93,7 @@ fn more_load_or_less_memory_never_gives_a_milder_answer() {
     }
 }
 
-#[needs(chromium)]
+#[needs(chromium, variants)]
 #[test]
 fn the_figure_of_a_remedy_is_what_the_form_finds_with_that_remedy() {
     type Check = Box<dyn Fn(&Answer) -> bool>;

@@ -72,6 +72,7 @@ const NEEDS: &[Need] = {
         ),
         need("oldest", "time to download or build the oldest supported Kubernetes", OnRequest),
         need("prometheus", "`prometheus` and `promtool` on `PATH`, and several minutes", OnRequest),
+        need("helm", "`helm` on `PATH`", OnRequest),
         need("kine", "time to download or build kine", OnRequest),
         need("releases", "access to the sites from which kab downloads", OnRequest),
         need("nightly", "more time than the tests of each change have", OnRequest),

@@ -14,6 +14,8 @@ metadata: { name: shop-backup }
 rules:
   - { apiGroups: [shop.example.com], resources: ["*"], verbs: [get, list, create, patch, delete] }
   - { apiGroups: [shop.example.com], resources: ["*/status", "*/finalizers"], verbs: [update] }
+  # To notice a namespace that is being deleted.
+  - { apiGroups: [""], resources: [namespaces], verbs: [get] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -20,7 +20,7 @@ import threading
 import time
 import zlib
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager, suppress
 from enum import Enum, auto
@@ -187,6 +187,15 @@ def content(item: Object) -> Object:
     return {key: value for key, value in item.items() if key != "status"} | {"metadata": metadata}
 
 
+def contains(whole: Any, part: Any) -> bool:
+    """Is true if `whole` differs only by further fields, as the defaults of a CRD add them."""
+    if isinstance(whole, dict) and isinstance(part, dict):
+        return all(key in whole and contains(whole[key], value) for key, value in part.items())
+    if isinstance(whole, list) and isinstance(part, list):
+        return len(whole) == len(part) and all(map(contains, whole, part))
+    return bool(whole == part)
+
+
 def generation(item: Object) -> int:
     return int(item["metadata"].get("generation", 1))
 
@@ -234,25 +243,68 @@ class Owner(NamedTuple):
 
 
 def export(api: Api, api_version: str, file: Path) -> None:
-    """Writes one object in each line, and their number and kinds in the last. A failed export leaves an earlier file as it is."""
+    """Writes one object in each line, and a summary in the last. A failed export leaves an earlier file as it is."""
     kinds = api.kinds(api_version)
     log_other_kinds(api, api_version)
     uids = []
+    namespaces = set()
+    outside = []
     with tempfile.TemporaryDirectory(dir=file.parent) as folder:
         partial = Path(folder, "export")
         with gzip.open(partial, "wt") as lines:
             for path, item in api.snapshot(api_version):
                 lines.write(json.dumps({"path": path, "object": item}) + "\n")
                 uids.append(uid(item))
+                namespaces.add(item["metadata"].get("namespace", ""))
                 for reference in references(item):
                     if group_of(reference["apiVersion"]) != group_of(api_version) or reference["kind"] not in kinds:
-                        log(f"{path}: a restore needs its owner {Owner.of(item, reference)}, which is not exported")
-            lines.write(json.dumps({"count": len(uids), "kinds": sorted(kinds)}) + "\n")
+                        outside.append((path, Owner.of(item, reference), reference["uid"]))
+            # These requests come after the last page, which must be read before the next compaction.
+            terminating = find_terminating(api, namespaces)
+            log_terminating(terminating)
+            summary = {"count": len(uids), "kinds": sorted(kinds), "deletedOwners": find_deleted_owners(api, outside), "terminatingNamespaces": terminating}
+            lines.write(json.dumps(summary) + "\n")
         if not uids:
             raise Failure(f"the cluster has no objects of {api_version}, so nothing was written; check the context")
         keep_if_unrelated(file, set(uids))
         partial.replace(file)
     log(f"exported {len(uids)} objects to {file}")
+
+
+def find_deleted_owners(api: Api, outside: list[tuple[str, Owner, str]]) -> dict[str, list[str]]:
+    """Takes the path, owner and owner's UID of each outside reference. Returns the UIDs that are certainly deleted, by path."""
+    was_deleted = cache(OutsideOwners(api).was_deleted)
+    deleted = defaultdict(list)
+    for path, owner, owner_uid in outside:
+        with suppress(Failure, OSError):
+            # Since the snapshot, the owner may have released the object, as with --cascade=orphan.
+            if was_deleted(owner, owner_uid) and any(reference["uid"] == owner_uid for reference in references(api.send("GET", path))):
+                log(f"{path}: its owner {owner} was already deleted")
+                deleted[path].append(owner_uid)
+                continue
+        log(f"{path}: a restore needs its owner {owner}, which is not exported")
+    return deleted
+
+
+def find_terminating(api: Api, namespaces: Iterable[str]) -> list[str]:
+    terminating = []
+    problem = ""
+    for name in sorted(set(namespaces) - {""}):
+        try:
+            if is_deleting(api.send("GET", f"/api/v1/namespaces/{name}")):
+                terminating.append(name)
+        except NotFound:
+            terminating.append(name)
+        except (Failure, OSError) as failure:
+            problem = str(failure)
+    if problem:
+        log(f"WARNING: cannot read the namespaces, so check yourself that none is Terminating: {problem}")
+    return terminating
+
+
+def log_terminating(namespaces: list[str]) -> None:
+    for name in namespaces:
+        log(f"WARNING: the namespace {name} was being deleted during the export, and a restore brings its objects back; delete it again afterwards")
 
 
 def log_other_kinds(api: Api, api_version: str) -> None:
@@ -286,8 +338,8 @@ def reading(file: Path) -> Iterator[Iterator[Object]]:
         raise Failure(f"{file} is truncated or is no export ({error}), so nothing was written; use another export") from error
 
 
-def read_export(api_version: str, file: Path) -> tuple[Objects, set[str]]:
-    """Returns the objects and the exported kinds. Older exports do not list their kinds."""
+def read_export(api_version: str, file: Path) -> tuple[Objects, Object]:
+    """Returns the objects and the summary, which in older exports has only their number."""
     saved: Objects = {}
     end: Object = {}
     with reading(file) as entries:
@@ -301,14 +353,14 @@ def read_export(api_version: str, file: Path) -> tuple[Objects, set[str]]:
             raise ValueError("lines are missing")
     if not all(path.startswith(f"/apis/{api_version}/") for path in saved):
         raise Failure(f"{file} is no export of {api_version}; name the group and version of the export")
-    return saved, set(end.get("kinds", []))
+    return saved, end
 
 
 class Link(NamedTuple):
     reference: Object
     owner: Owner
     path: str  # Of the owner, if the export has it.
-    is_outside: bool  # The kind of the owner was not exported.
+    is_outside: bool  # The kind of the owner was not exported, and the owner is not known to be deleted.
 
     @property
     def is_gone(self) -> bool:
@@ -327,18 +379,18 @@ class Cascade(Enum):
 class Graph:
     """The owners of the exported objects, as the garbage collector sees them."""
 
-    def __init__(self, saved: Objects, was_exported: Callable[[Owner], bool]) -> None:
+    def __init__(self, saved: Objects, was_exported: Callable[[Owner], bool], deleted_owners: dict[str, list[str]]) -> None:
         self.saved = saved
         paths = {uid(item): path for path, item in saved.items()}
 
-        def link(item: Object, reference: Object) -> Link:
-            owner = Owner.of(item, reference)
+        def link(dependent: str, reference: Object) -> Link:
+            owner = Owner.of(saved[dependent], reference)
             if not was_exported(owner):
-                return Link(reference, owner, "", is_outside=True)
+                return Link(reference, owner, "", is_outside=reference["uid"] not in deleted_owners.get(dependent, []))
             path = paths.get(reference["uid"], "")
             return Link(reference, owner, path if path and self.is_at(owner, path) else "", is_outside=False)
 
-        self.links = {path: [link(item, reference) for reference in references(item)] for path, item in saved.items()}
+        self.links = {path: [link(path, reference) for reference in references(item)] for path, item in saved.items()}
         self.collected = self.find_collected()
 
     def is_at(self, owner: Owner, path: str) -> bool:
@@ -421,6 +473,17 @@ class OutsideOwners:
                 return f"{root_of(version)}{scope}/{resource['name']}/{quote(owner.name)}"
         raise Failure("the cluster does not serve that kind")
 
+    def was_deleted(self, owner: Owner, owner_uid: str) -> bool:
+        """Is false if that is unknown. The garbage collector ignores a reference to a version that is not served."""
+        with suppress(Failure, OSError):
+            path = self.path_of(owner)
+            if path.startswith(f"{root_of(owner.api_version)}/"):
+                try:
+                    return self.api.send("GET", path).get("metadata", {}).get("uid") not in (None, owner_uid)
+                except NotFound:
+                    return True
+        return False
+
     def read_now(self, owner: Owner) -> Found:
         try:
             metadata = self.api.send("GET", self.path_of(owner)).get("metadata", {})
@@ -461,10 +524,13 @@ class Restore:
     def __init__(self, api: Api, api_version: str, file: Path) -> None:
         self.api = api
         self.api_version = api_version
-        self.saved, listed_kinds = read_export(api_version, file)
+        self.saved, summary = read_export(api_version, file)
+        self.terminating_at_export = summary.get("terminatingNamespaces", [])
+        listed_kinds = set(summary.get("kinds", []))
         self.certain_kinds = listed_kinds | {item["kind"] for item in self.saved.values()}
         self.kinds = listed_kinds or self.certain_kinds | set(api.kinds(api_version))
-        self.graph = Graph(self.saved, self.was_exported)
+        self.graph = Graph(self.saved, self.was_exported, summary.get("deletedOwners", {}))
+        self.created_uids: set[str] = set()
         self.not_created: set[str] = set()
         self.stored: Objects = {}
         self.read_cluster()
@@ -519,6 +585,14 @@ class Restore:
         except Failure:
             self.not_created.add(path)
             raise
+        self.created_uids.add(uid(self.stored[path]))
+
+    def is_own_copy(self, path: str) -> bool:
+        """Is true if this script has created the object, and only the server has changed it, for example with a new default."""
+        stored = self.stored[path]
+        if uid(stored) in self.created_uids and generation(stored) == 1:
+            return True
+        return {manager for manager, _ in writers(stored)} == {MANAGER} and contains(content(stored), content(self.saved[path]))
 
     def restore(self, path: str) -> None:
         is_new = path not in self.stored
@@ -530,7 +604,7 @@ class Restore:
         status = self.wanted_status(path)
         # If only this script has created the object, its status can be the default of the CRD.
         lacks_status = is_new or "status" not in stored or writers(stored) == [(MANAGER, "")]
-        if status and lacks_status and stored.get("status") != status["status"] and content(stored) == content(saved):
+        if status and lacks_status and stored.get("status") != status["status"] and (content(stored) == content(saved) or self.is_own_copy(path)):
             self.store(path, "PUT", f"{path}/status", stored | status | {"metadata": stored["metadata"] | {"managedFields": None}})
         # If this waited, the foreground deletion of an owner could pass the finalizer of the object, and reach its dependents.
         if is_deleting(saved) and not is_cascading(saved):
@@ -553,9 +627,11 @@ class Restore:
 
     def delete(self, path: str) -> None:
         stored = self.stored.get(path)
-        if not stored or is_deleting(stored) or content(stored) != content(self.saved[path]):
+        if not stored or is_deleting(stored):
             return
-        if stored.get("status") == self.wanted_status(path).get("status"):
+        status = self.wanted_status(path)
+        is_equal = content(stored) == content(self.saved[path]) and stored.get("status") == status.get("status")
+        if is_equal or (self.is_own_copy(path) and contains(stored, status)):
             response = self.api.send("DELETE", path, {"preconditions": self.preconditions(path)})
             if is_deleting(response):
                 self.stored[path] = without_field_lists(response)
@@ -588,7 +664,7 @@ class Restore:
         stored = self.stored[path]
         wanted = self.wanted_references(path)
         kept = self.graph.kept_links(path)
-        # `count_unlinked` reports these.
+        # `find_unlinked` reports these.
         ignored = {link.owner for link in kept if self.find_owner(path, link).problem}
         if kept or uid(stored) == uid(self.saved[path]):
             ignored |= {link.owner for link in self.graph.links[path] if link not in kept}
@@ -609,23 +685,36 @@ class Restore:
             log(f"{path}: not in the export")
         return len(others)
 
-    def count_unlinked(self, paths: list[str]) -> int:
-        """Names each outside owner and each owner with a problem, and counts the objects that have the latter."""
-        unlinked = set()
+    def find_unlinked(self, paths: list[str]) -> dict[str, set[Owner]]:
+        """Names each outside owner and each owner with a problem, and returns the latter for each live object."""
+        unlinked = defaultdict(set)
         for path in paths:
             for link in self.graph.kept_links(path):
                 if problem := self.find_owner(path, link).problem:
                     log(f"{path}: its owner {link.owner} {problem}")
-                    unlinked.add(path)
+                    if not is_deleting(self.saved[path]):
+                        unlinked[path].add(link.owner)
                 elif link.is_outside:
                     log(f"{path}: its owner {link.owner} was found by name")
-        return len(unlinked)
+        return unlinked
+
+    def count_partly_owned(self, unlinked: dict[str, set[Owner]]) -> int:
+        """Names the objects that have only some of their owners. The deletion of those may already be waiting for a finalizer."""
+        count = 0
+        for path, lacking in unlinked.items():
+            stored = self.stored[path]
+            owners = {Owner.of(stored, reference) for reference in references(stored)}
+            if owners and lacking - owners:
+                log(f"{path}: would be deleted with its remaining owners")
+                count += 1
+        return count
 
     def compare(self, allow_others: bool) -> None:
         for path in sorted(self.graph.collected):
             log(f"{path}: not compared, because the garbage collector was working on it during the export")
         compared = [path for path in self.saved if path not in self.graph.collected]
-        unlinked = self.count_unlinked(compared)
+        unlinked = self.find_unlinked(compared)
+        log_terminating(self.terminating_at_export)
         different = 0 if allow_others else self.count_others()
         for path in compared:
             if fields := self.differences(path):
@@ -633,8 +722,13 @@ class Restore:
                 different += 1
         if different:
             raise Failure(f"the cluster differs from the export in {different} objects; do not start the application")
+        live = (self.saved[path] for path in compared if not is_deleting(self.saved[path]))
+        if terminating := find_terminating(self.api, (item["metadata"].get("namespace", "") for item in live)):
+            raise Failure(f"these namespaces are being deleted with their objects: {', '.join(terminating)}; create them again, and repeat the restore")
+        if partly_owned := self.count_partly_owned(unlinked):
+            raise Failure(f"{partly_owned} objects have only some of their owners, so do not start the application; create the owners above or let this account read them, and repeat the restore")
         if unlinked:
-            raise Failure(f"all {len(compared)} objects exist, but {unlinked} lack an owner; create the owners above or let this account read them, and repeat the restore")
+            raise Failure(f"all {len(compared)} objects exist, but {len(unlinked)} lack an owner; create the owners above or let this account read them, and repeat the restore")
         log(f"all {len(compared)} objects equal the export")
 
 

@@ -10,7 +10,7 @@ use super::clusters::{
 use super::{NEW, OLD, SCRIPT, promise};
 use crate::common::{KabProcess, assert_exit};
 
-#[needs(kubectl)]
+#[needs(kubectl, variants)]
 #[test]
 fn a_restore_keeps_each_live_object() {
     // The first cases need no garbage collector, which finds new kinds only after up to 30 s.
@@ -19,6 +19,10 @@ fn a_restore_keeps_each_live_object() {
         an_unrelated_export_keeps_the_earlier_file,
         a_server_can_have_a_path,
         a_pending_change_stays_pending,
+        a_new_default_costs_no_status_and_no_delete,
+        a_terminating_namespace_is_reported,
+        only_some_owners_forbid_the_start,
+        a_deleted_outside_owner_stays_deleted,
         outside_owners_and_cycles_are_restored,
         a_repeat_adds_only_the_missing_owner,
         promise::seeded_graphs_survive,
@@ -54,6 +58,15 @@ fn run(clusters: &Clusters, arguments: &str, code: i32) -> String {
 #[track_caller]
 fn export(clusters: &Clusters) -> String {
     run(clusters, &format!("export {V1} v1.gz --context old"), 0)
+}
+
+/// The earlier script does not look up outside owners, so they need not exist in the old cluster.
+fn export_with_earlier_script(clusters: &Clusters) {
+    let arguments = format!("export {V1} v1.gz --context old");
+    assert_exit(
+        &clusters.command(&format!("{EARLIER}/backup.py"), &arguments).output().unwrap(),
+        0,
+    );
 }
 
 #[track_caller]
@@ -150,6 +163,84 @@ fn a_pending_change_stays_pending(clusters: &Clusters) {
     assert_contains(&restore(clusters, "new", 1), &["pending: status"]);
 }
 
+fn delete_with_finalizer(clusters: &Clusters, object: &Value) {
+    clusters.old.patch(object, &json!({ "metadata": { "finalizers": [FINALIZER] } }));
+    clusters.old.delete(object, "Background");
+}
+
+fn a_new_default_costs_no_status_and_no_delete(clusters: &Clusters) {
+    let Clusters { old, shell, .. } = clusters;
+    for (name, earlier_copy) in [
+        ("fresh", None),
+        ("interrupted", Some(("backup.py", 1))),
+        ("of-another-export", Some(("backup.py", 2))),
+        ("of-a-user", Some(("ann", 1))),
+    ] {
+        let mut parcel = PARCEL.object(name);
+        parcel["spec"]["price"] = json!({});
+        parcel["metadata"]["finalizers"] = json!([FINALIZER]);
+        old.patch(&old.create(&parcel), &json!({ "status": { "shelf": 7, "price": {} } }));
+        old.delete(&parcel, "Background");
+        if let Some((manager, weight)) = earlier_copy {
+            parcel["spec"]["weight"] = weight.into();
+            shell
+                .run(&format!("{NEW} create --field-manager {manager} -f -"), &parcel.to_string())
+                .unwrap();
+        }
+    }
+    export(clusters);
+    assert_contains(&restore(clusters, "new", 1), &["fresh: spec"]);
+    let restored = clusters.read_with_kubectl("new");
+    assert_eq!(restored.len(), 4);
+    for (name, parcel) in restored {
+        let is_own = !name.starts_with("of-");
+        assert_eq!(parcel["status"]["shelf"] == 7, is_own, "{parcel}");
+        assert_eq!(is_deleting(&parcel), is_own, "{parcel}");
+    }
+}
+
+/// The old cluster has no controller that would empty the namespace.
+fn a_terminating_namespace_is_reported(clusters: &Clusters) {
+    let shell = &clusters.shell;
+    shell.succeeds(&format!("{OLD} create namespace closing; {NEW} create namespace closing"));
+    let mut parcel = PARCEL.object("private");
+    parcel["metadata"]["namespace"] = "closing".into();
+    clusters.old.create(&parcel);
+    assert!(!export(clusters).contains("namespace"));
+    restore(clusters, "old", 0);
+    shell.succeeds(&format!("{OLD} delete namespace closing --wait=false"));
+    assert_contains(&restore(clusters, "old", 1), &["being deleted with their objects: closing"]);
+    assert_contains(&export(clusters), &["closing was being deleted"]);
+    assert_contains(&restore(clusters, "new", 0), &["closing was being deleted"]);
+}
+
+fn only_some_owners_forbid_the_start(clusters: &Clusters) {
+    let old = &clusters.old;
+    let parent = old.add(PARCEL, "parent", &[]);
+    old.add(PARCEL, "child", &[reference(&parent), reference(&old.add(CONFIG_MAP, "shelf", &[]))]);
+    delete_with_finalizer(clusters, &parent);
+    export(clusters);
+    assert_contains(&restore(clusters, "new", 1), &["child: would be deleted", "do not start"]);
+    clusters.new.add(CONFIG_MAP, "shelf", &[]);
+    restore(clusters, "new", 0);
+}
+
+fn a_deleted_outside_owner_stays_deleted(clusters: &Clusters) {
+    let old = &clusters.old;
+    old.add(PARCEL, "kept", &[reference(&old.add(CONFIG_MAP, "shelf", &[]))]);
+    old.add(PARCEL, "of-earlier-shelf", &[CONFIG_MAP.gone("shelf")]);
+    for (name, kind) in [("leaving", CONFIG_MAP), ("leaving-secret", SECRET)] {
+        delete_with_finalizer(clusters, &old.add(PARCEL, name, &[kind.gone("deleted")]));
+    }
+    export(clusters);
+    run(clusters, &format!("compare {V1} v1.gz --context old"), 0);
+    clusters.new.add(CONFIG_MAP, "shelf", &[]);
+    restore(clusters, "new", 0);
+    let new = clusters.survivors();
+    assert_eq!(Vec::from_iter(new.keys()), ["kept", "leaving", "leaving-secret", "shelf"]);
+    assert!(is_deleting(&new["leaving"]) && is_deleting(&new["leaving-secret"]));
+}
+
 /// Restores into the old cluster, which is like one whose garbage collector has not found a new kind yet.
 fn an_outside_owner_must_survive_too(clusters: &Clusters) {
     let old = &clusters.old;
@@ -240,7 +331,16 @@ fn a_repeat_adds_only_the_missing_owner(clusters: &Clusters) {
         &new.patch(&leaving, &json!({ "metadata": { "finalizers": [FINALIZER] } })),
         "Background",
     );
-    export(clusters);
+    assert_contains(
+        &export(clusters),
+        &[
+            "of-secret: a restore needs",
+            "of-path: a restore needs",
+            "of-unknown: a restore needs",
+            "late?ü x (v1) was already deleted",
+        ],
+    );
+    export_with_earlier_script(clusters);
     let output = restore(clusters, "new", 1);
     let restored = clusters.survivors();
     for (name, _, message) in owners {
@@ -269,7 +369,7 @@ fn a_repeat_adds_only_the_missing_owner(clusters: &Clusters) {
 
 fn a_patch_keeps_a_concurrent_change(clusters: &Clusters) {
     let Clusters { old, new, shell, .. } = clusters;
-    old.add(PARCEL, "waiting", &[CONFIG_MAP.gone("late")]);
+    old.add(PARCEL, "waiting", &[reference(&old.add(CONFIG_MAP, "late", &[]))]);
     old.add(PARCEL, "delayed", &[]);
     export(clusters);
     let waiting = new.add(PARCEL, "waiting", &[]);
@@ -336,7 +436,10 @@ fn the_earlier_export_and_role_still_work(clusters: &Clusters) {
     clusters.shell.succeeds(&format!("gzip < {EARLIER}/backup-export.jsonl > v1.gz"));
     clusters.new.add(ROUTE, "route", &[]);
     for _ in 0..2 {
-        assert_contains(&restore(clusters, "new", 0), &["abandoned: not compared"]);
+        assert_contains(
+            &restore(clusters, "new", 0),
+            &["abandoned: not compared", "cannot read the namespaces"],
+        );
         let new = clusters.survivors();
         assert_eq!(Vec::from_iter(new.keys()), ["depot", "returned", "route", "routed", "stored"]);
         assert_owners(&new, "stored", &["depot"]);

@@ -1,6 +1,7 @@
 //! Two control planes with the backup's account, and with kinds of several versions, groups and scopes.
 //!
-//! `old` has no garbage collector, so an export can find a deletion at any stage. `new` has one.
+//! `old` has no garbage collector, so an export can find a deletion at any stage. `new` has one, and its CRDs give
+//! each `price` a default currency.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -56,9 +57,13 @@ impl Kind {
         format!("/{root}/{}{scope}/{}", self.api_version, self.plural())
     }
 
-    fn crd(self) -> Value {
+    fn crd(self, has_default: bool) -> Value {
         let (group, version) = self.api_version.split_once('/').unwrap();
-        let schema = json!({ "type": "object", "x-kubernetes-preserve-unknown-fields": true });
+        let open = |properties: Value| json!({ "type": "object", "x-kubernetes-preserve-unknown-fields": true, "properties": properties });
+        let price = open(json!({ "currency": { "type": "string", "default": "EUR" } }));
+        let part = open(json!({ "price": price }));
+        let schema =
+            open(if has_default { json!({ "spec": part, "status": part }) } else { json!({}) });
         let serve = |name: &str| {
             let subresources = if self == PARCEL { json!({ "status": {} }) } else { json!({}) };
             json!({ "name": name, "served": true, "storage": name == version, "subresources": subresources, "schema": { "openAPIV3Schema": schema } })
@@ -127,11 +132,14 @@ pub struct Admin {
 }
 
 impl Admin {
-    fn start(controller_manager: Option<ComponentSpec>) -> Self {
+    fn start(controller_manager: Option<ComponentSpec>, has_default: bool) -> Self {
         let files = Sandbox::new();
         let cluster = Cluster::start(&files, controller_manager);
         for kind in CUSTOM_KINDS {
-            cluster.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", &kind.crd());
+            cluster.create(
+                "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
+                &kind.crd(has_default),
+            );
         }
         for name in NAMESPACES {
             cluster.create("/api/v1/namespaces", &json!({ "metadata": { "name": name } }));
@@ -236,8 +244,8 @@ impl Clusters {
     pub fn start() -> Self {
         let flags = [("concurrent-gc-syncs", "1"), ("kube-api-qps", "1000")];
         let flags = flags.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
-        let new = Admin::start(Some(ComponentSpec { flags }));
-        let old = Admin::start(None);
+        let new = Admin::start(Some(ComponentSpec { flags }), true);
+        let old = Admin::start(None, false);
         let files = Sandbox::new();
         let config = files.path().join("config");
         std::fs::write(

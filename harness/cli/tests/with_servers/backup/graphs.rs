@@ -47,6 +47,10 @@ pub struct Graph {
     pub versions: [&'static str; 2],
     /// The first restore of `v1` is killed after this many writes.
     pub interruption: Option<usize>,
+    /// The old cluster gets a new object for each deleted owner that no export has.
+    recreates_owners: bool,
+    /// The new cluster adds a default to each object.
+    pub has_prices: bool,
 }
 
 prop_compose! {
@@ -86,8 +90,10 @@ prop_compose! {
         nodes in vec(any_node(), 6..=16),
         versions in select(vec![[V1, BETA], [BETA, V1]]),
         interruption in option::weighted(0.4, 1..16_usize),
+        recreates_owners in any::<bool>(),
+        has_prices in weighted(0.2),
     ) -> Graph {
-        Graph { nodes, versions, interruption }
+        Graph { nodes, versions, interruption, recreates_owners, has_prices }
     }
 }
 
@@ -109,6 +115,9 @@ impl Graph {
         object["metadata"]["namespace"] = json!(node.kind.is_namespaced.then_some(node.namespace));
         if node.has_finalizer || !node.is_exported() {
             object["metadata"]["finalizers"] = json!([FINALIZER]);
+        }
+        if self.has_prices {
+            object["spec"]["price"] = json!({});
         }
         object
     }
@@ -154,6 +163,15 @@ impl Graph {
             }
             if let Some(policy) = node.deletion {
                 old.delete(&object, policy);
+            }
+        }
+        for (index, node) in self.nodes.iter().enumerate() {
+            if !node.is_exported() && node.deletion.is_some() {
+                old.patch(&objects[index], &json!({ "metadata": { "finalizers": null } }));
+                old.delete(&objects[index], "Background");
+                if self.recreates_owners {
+                    old.create(&self.object(index));
+                }
             }
         }
     }

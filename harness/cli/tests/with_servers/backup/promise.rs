@@ -40,8 +40,12 @@ fn has_finalizer(object: &Value, finalizer: &str) -> bool {
 fn content(object: &Value) -> Value {
     let metadata = &object["metadata"];
     let is_current = object["status"]["observedGeneration"] == metadata["generation"];
+    let mut spec = object["spec"].clone();
+    if let Some(price) = spec.get_mut("price").and_then(Value::as_object_mut) {
+        price.entry("currency").or_insert("EUR".into());
+    }
     json!([
-        object["spec"],
+        spec,
         object["status"]["shelf"],
         is_current,
         metadata["namespace"],
@@ -56,18 +60,25 @@ struct Export {
     objects: Objects,
     /// What would remain of them if the old cluster had a garbage collector.
     remaining: Objects,
+    /// Of all kinds in the old cluster.
+    uids: Vec<Value>,
 }
 
 impl Export {
     fn new(version: &'static str, old: &Objects) -> Self {
         let mut objects = old.clone();
         objects.retain(|_, object| object["apiVersion"] == version);
-        let mut export = Self { version, remaining: objects.clone(), objects };
+        let uids = old.values().map(|object| object["metadata"]["uid"].clone()).collect();
+        let mut export = Self { version, remaining: objects.clone(), objects, uids };
         export.collect_garbage();
         export
     }
 
+    /// An owner whose deletion the export can see counts like a deleted one of an exported kind.
     fn is_outside(&self, reference: &Value) -> bool {
+        if reference["kind"] != SECRET.name && !self.uids.contains(&reference["uid"]) {
+            return false;
+        }
         let version = reference["apiVersion"].as_str().unwrap();
         self.version != if version == V2 { V1 } else { version }
     }
@@ -128,12 +139,8 @@ impl Export {
                 || new.get(name(reference)).is_none_or(is_deleting))
     }
 
-    fn count_unusable(&self, new: &Objects) -> usize {
-        self.remaining
-            .values()
-            .flat_map(references)
-            .filter(|owner| self.is_unusable(owner, new))
-            .count()
+    fn lacks_owner(&self, object: &Value, new: &Objects) -> bool {
+        references(object).iter().any(|owner| self.is_unusable(owner, new))
     }
 
     fn arguments(&self, command: &str, context: &str) -> String {
@@ -187,7 +194,17 @@ impl Export {
                 return fault(false, format!("{key} is alive again"));
             }
         }
-        if restore.code != Some(i32::from(self.count_unusable(new) > 0)) {
+        let has_default = self.remaining.values().any(|object| object["spec"]["price"].is_object());
+        let mut unlinked = self.remaining.clone();
+        unlinked.retain(|_, object| !is_deleting(object) && self.lacks_owner(object, new));
+        let is_partly_owned = unlinked.keys().any(|key| !references(&new[key]).is_empty());
+        if is_partly_owned && !restore.stderr.contains("do not start") {
+            return fault(
+                false,
+                "the application may start, although an object has only some owners".into(),
+            );
+        }
+        if restore.code != Some(i32::from(has_default || !unlinked.is_empty())) {
             return fault(false, format!("the exit code is {:?}", restore.code));
         }
         Ok(())
@@ -223,10 +240,12 @@ fn try_graph(
     };
     let mut results = Vec::new();
     for export in exports.iter().filter(|export| !export.objects.is_empty()) {
-        assert_exit(
+        let messages = assert_exit(
             &clusters.command(script, &export.arguments("export", "old")).output().unwrap(),
             0,
         );
+        count("deleted outside owners", messages.matches("was already deleted").count());
+        count("restores with a new default", graph.has_prices.into());
         count("objects that must survive", export.remaining.len());
         count(
             "objects that the collector was deleting",
@@ -241,19 +260,22 @@ fn try_graph(
         export.check(&output, &new)?;
         count(if output.code == Some(0) { "restores with 0" } else { "restores with 1" }, 1);
         count("restores that patch", output.stderr.contains("adding owners").into());
-        results.push((export, output));
+        count("partly owned objects", output.stderr.matches("its remaining owners").count());
+        let lacks_owner = export.remaining.values().any(|object| export.lacks_owner(object, &new));
+        let is_complete = output.code == Some(0) && !lacks_owner;
+        results.push((export, output, is_complete));
     }
     graph.write_outside_owners(&clusters.new, Arrival::Late);
     let mut last = None;
-    for (export, output) in results.iter_mut().filter(|(_, output)| output.code != Some(0)) {
+    for (export, output, _) in results.iter_mut().filter(|(_, _, is_complete)| !is_complete) {
         *output = restore(export);
         export.check(output, last.insert(clusters.survivors()))?;
         count(if output.code == Some(0) { "repeats with 0" } else { "repeats with 1" }, 1);
     }
     // A later restore must not cost an earlier one its objects.
     let new = last.unwrap_or_else(|| clusters.read_with_kubectl("new"));
-    let mut succeeded = results.iter().filter(|(_, output)| output.code == Some(0));
-    succeeded.try_for_each(|(export, output)| export.check(output, &new))
+    let mut succeeded = results.iter().filter(|(_, output, _)| output.code == Some(0));
+    succeeded.try_for_each(|(export, output, _)| export.check(output, &new))
 }
 
 fn graph(seed: u64) -> Graph {

@@ -1,0 +1,28 @@
+{{- with .Values.backup.account }}
+{{- $group := $.Values.group }}
+{{- $namespace := first $.Values.backup.namespaces }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ quote . }}
+  namespace: {{ quote $namespace }}
+  {{ include "labels" $ }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $group }}-backup
+  {{ include "labels" $ }}
+rules:
+  - { apiGroups: [{{ quote $group }}], resources: ["*"], verbs: [get, list, create, patch, delete] }
+  - { apiGroups: [{{ quote $group }}], resources: ["*/status", "*/finalizers"], verbs: [update] }
+  - { apiGroups: [""], resources: [namespaces], verbs: [get] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $group }}-backup
+  {{ include "labels" $ }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $group }}-backup }
+subjects: [{ kind: ServiceAccount, name: {{ quote . }}, namespace: {{ quote $namespace }} }]
+{{- end }}

@@ -98,9 +98,9 @@ groups:
             Delete objects or add memory now, because a kind that no longer fits cannot be deleted through the API server.
             `kab inspect` names the largest kinds.
 
-      # LISTs of objects with many small records need 15 times their size. A priority level `shop-lists` is taken to protect
-      # the group `shop.example.com`, but it saves no CPU time: two idle cores need about 100 s for 2 GB, and longer
-      # recoveries did not always end.
+      # LISTs of objects with many small records need 15 times their size. A priority level `shop.example.com-lists` or
+      # `shop-lists` is taken to protect the group `shop.example.com`, but it saves no CPU time: two idle cores need about
+      # 100 s for 2 GB, and longer recoveries did not always end.
       - alert: TooManyWatchers
         expr: >-
           group_resource:custom_resource_relist:bytes > 2e9
@@ -108,6 +108,7 @@ groups:
             label_replace(group_resource:custom_resource_relist:bytes, "priority_level", "$1-lists", "group", "([^.]+).*")
             > scalar(max(control_plane:apiserver_memory_limit:bytes)) / 2 / 15
             unless on (priority_level) apiserver_flowcontrol_nominal_limit_seats
+            unless on (group) label_replace(apiserver_flowcontrol_nominal_limit_seats, "group", "$1", "priority_level", "(.+)-lists")
           )
         for: 5m
         labels: { severity: warning }

@@ -70,6 +70,19 @@ tests:
       - { expr: *firing, eval_time: 10m, exp_samples: [] }
       - { expr: *firing, eval_time: 17m, exp_samples: [{ labels: '{alertname="TooManyWatchers"}', value: 1 }] }
       - { expr: *firing, eval_time: 22m, exp_samples: [] }
+  - name: the watchers of a storm, until the chart gives their whole group a level
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_resource_size_estimate_bytes{job="apiserver", instance="a", group="shop.example.com", resource="orders"}', values: 2e7x80 }
+      - { series: 'apiserver_longrunning_requests{job="apiserver", instance="a", group="shop.example.com", resource="orders", verb="WATCH", scope="cluster"}', values: 2x20 40x60 }
+      - { series: 'apiserver_flowcontrol_nominal_limit_seats{job="apiserver", instance="a", priority_level="shop.example.org-lists"}', values: 3x80 }
+      - { series: 'apiserver_flowcontrol_nominal_limit_seats{job="apiserver", instance="a", priority_level="shop.example.com-lists.tenant-1"}', values: 3x80 }
+      - { series: 'apiserver_flowcontrol_nominal_limit_seats{job="apiserver", instance="a", priority_level="shop.example.com-backup-lists"}', values: 3x80 }
+      - { series: 'apiserver_flowcontrol_nominal_limit_seats{job="apiserver", instance="a", priority_level="shop.example.com-lists"}', values: _x40 3x40 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 17m, exp_samples: [{ labels: '{alertname="TooManyWatchers"}', value: 1 }] }
+      - { expr: *firing, eval_time: 22m, exp_samples: [] }
   - name: so many watchers that a priority level does not help
     interval: 30s
     input_series:
@@ -160,6 +173,14 @@ tests:
     interval: 30s
     input_series:
       - { series: 'apiserver_flowcontrol_rejected_requests_total{job="apiserver", instance="a", priority_level="shop-lists.tenant-1"}', values: 0x20 0+20x6 120x30 120+1x40 }
+      - { series: 'apiserver_flowcontrol_rejected_requests_total{job="apiserver", instance="a", priority_level="workload-low"}', values: 0+5x100 }
+    promql_expr_test:
+      - { expr: *ever, eval_time: 29m, exp_samples: [] }
+      - { expr: *firing, eval_time: 38m, exp_samples: [{ labels: '{alertname="PriorityLevelRejects"}', value: 1 }] }
+  - name: the same with a level of the chart
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_flowcontrol_rejected_requests_total{job="apiserver", instance="a", priority_level="shop.example.com-lists.tenant-1"}', values: 0x20 0+20x6 120x30 120+1x40 }
       - { series: 'apiserver_flowcontrol_rejected_requests_total{job="apiserver", instance="a", priority_level="workload-low"}', values: 0+5x100 }
     promql_expr_test:
       - { expr: *ever, eval_time: 29m, exp_samples: [] }

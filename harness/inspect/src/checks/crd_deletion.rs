@@ -58,7 +58,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         .detail("One request then deletes all objects of a CRD, without any permission for them.")
         .detail(format!("ClusterRoleBindings: {}.", code_list(bindings)))
         .objects(exposed)
-        .remedy("Forbid the deletion with an admission policy, which you must remove before you uninstall a CRD. Or remove the permission, if the account does not need it.")
+        .remedy("Forbid the deletion with an admission policy, which you must remove before you uninstall a CRD. kab's Helm chart installs one for a whole API group: `helm install NAME release/chart --set group=GROUP`. Or remove the permission, if the account does not need it.")
         .manifest("keep-crds", &policy(&crds));
     }
 }
@@ -112,7 +112,7 @@ fn has_no_exceptions(matching: &MatchResources) -> bool {
         && matching.object_selector.as_ref().is_none_or(|selector| *selector == Default::default())
 }
 
-/// Recognises the remedy's rule, that of the recommended design, and one that is always false.
+/// Recognises the remedy's rule, that of the recommended design and its chart, and one that is always false.
 /// kab evaluates no other CEL.
 fn forbids(policy: &ValidatingAdmissionPolicy, verb: &str, crd: &str) -> bool {
     let spec = policy.spec.as_ref().filter(|spec| spec.match_conditions.is_none());

@@ -107,7 +107,9 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         };
         finding.manifest(&format!("priority-{group}"), &priority_level::manifests(group, &tenants)).remedy(format!(
             "Apply the priority level, with which the API server needs about {}. The watchers then wait in a queue. {isolation} \
-             To save CPU time, too, let each watcher select only its share of the objects.",
+             To save CPU time, too, let each watcher select only its share of the objects. \
+             kab's Helm chart also has the level of the group, and guards for its CRDs: \
+             `helm install NAME release/chart --set group={group} --set priority.enabled=true`.",
             size(storm.memory - saved)
         ));
     }

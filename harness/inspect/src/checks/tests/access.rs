@@ -46,6 +46,8 @@ fn the_policy_of_the_remedy_ends_the_finding() {
     snapshot.policies = Ok(vec![parse(policy)]);
     assert!(finding(&snapshot, "crd-deletion").is_some());
     assert!(inspect(&snapshot).notes.is_empty());
+    snapshot.policy_bindings = Ok(vec![parse(&binding.replace("Deny", "Warn"))]);
+    assert!(finding(&snapshot, "crd-deletion").is_some());
     snapshot.policy_bindings = Ok(vec![parse(binding)]);
     assert!(finding(&snapshot, "crd-deletion").is_none());
     assert!(inspect(&snapshot).notes[0].ends_with("can remove it and then delete them: `ann`."));

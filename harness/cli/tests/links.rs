@@ -53,6 +53,7 @@ fn all_links_resolve() {
         "reports/README.md",
         "reports/how-the-answer-is-decided.md",
         "reports/long-run.md",
+        "reports/design.md",
     ]
     .map(str::to_owned);
     let all = pages().into_iter().map(|page| format!("docs/{page}")).chain(top);

@@ -114,6 +114,7 @@ verdicts:
       run: published/references
       claim: orphans-remain
       verdict: refuted
+  reports/design.md:
     - words: The design also recovered from a crash under the published load
       run: published/design-bad-day
       claim: it-recovers

@@ -12,12 +12,12 @@ pub(super) const TENANT: &str =
 pub(super) const PAY: &str =
     r#"patch order daily --subresource status --type merge -p '{"status":{"phase":"Paid"}}'"#;
 
-/// The largest order, as docs/design.md states it.
+/// The largest order, as docs/costs.md states it.
 const MAX_ORDER_BYTES: usize = 24_000;
 
 /// Installs the design and the tenant `tenant-1`, but not the quota, which needs a controller manager.
 pub(super) fn install(shop: &Shell) {
-    shop.succeeds(&commands_of("design.md").concat());
+    shop.succeeds(&commands_of("design-files.md")[..2].concat());
     shop.succeeds("kubectl delete resourcequota orders --namespace tenant-1");
     // The API server loads policies, roles and the end of the quota in the background.
     shop.await_error(
@@ -47,7 +47,7 @@ fn kubectl_works_with_the_files_of_the_manual() {
     shop.succeeds("kubectl apply --server-side --field-manager gitops -f scenarios/design-guards/");
     the_withdrawn_policy_replaces_the_old_one(&shop);
     a_tenant_applies_edits_labels_restores_and_deletes(&shop);
-    no_order_exceeds_the_stated_size(&shop);
+    no_order_exceeds_the_stated_size(&shop, &cluster);
     the_role_without_patch_allows_replace(&shop);
     the_split_accounts_replace_the_default_one(&shop);
     an_upgrade_undoes_a_choice_only_on_request(&shop);
@@ -84,7 +84,7 @@ fn a_tenant_applies_edits_labels_restores_and_deletes(shop: &Shell) {
 }
 
 /// Enlarges each field as far as the API server accepts.
-fn no_order_exceeds_the_stated_size(shop: &Shell) {
+fn no_order_exceeds_the_stated_size(shop: &Shell, cluster: &Cluster) {
     let name = "n".repeat(63);
     let escaped = |length| "<".repeat(length);
     let mut largest = order(&name);
@@ -117,16 +117,26 @@ fn no_order_exceeds_the_stated_size(shop: &Shell) {
         ),
         ("managedFields", &managed),
     ];
-    let replace = format!(
-        "{TENANT} replace --raw /apis/shop.example.com/v1/namespaces/tenant-1/orders/{name}?dryRun=All -f -"
+    // A kubectl for each of these requests would need more CPU time than the API server.
+    let client =
+        cluster.runtime.block_on(kab_cluster::client::connect(cluster.local.kubeconfig())).unwrap();
+    let path = format!(
+        "/apis/shop.example.com/v1/namespaces/tenant-1/orders/{name}?dryRun=All&fieldManager=kubectl"
     );
+    let replace = |order: &Value| {
+        let request = hyper::Request::put(&path)
+            .header("content-type", "application/json")
+            .header("impersonate-user", "system:serviceaccount:tenant-1:app")
+            .body(order.to_string().into_bytes());
+        cluster.runtime.block_on(client.request_text(request.unwrap()))
+    };
     let mut size = 0;
     for (field, value) in fields {
         let mut accepted = 0;
         for step in [1 << 16, 8192, 4096, 2048, 1024, 512, 256, 128, 64] {
             let mut larger = largest.clone();
             larger["metadata"][field] = value(accepted + step);
-            if let Ok(stored) = shop.run(&replace, &larger.to_string()) {
+            if let Ok(stored) = replace(&larger) {
                 accepted += step;
                 size = size.max(stored.len());
                 largest = larger;

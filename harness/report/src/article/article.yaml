@@ -137,7 +137,7 @@ sections:
     if: [full, quota, budget]
     blocks:
       - text: >-
-          etcd holds 2 GiB by default, and [some providers allow far less](../../docs/design.md). We lowered that quota to 32 MiB, and [let the application fill it](etcd-quota-brownout/report.md). etcd then rejected the
+          etcd holds 2 GiB by default, and [some providers allow far less](../../docs/costs.md). We lowered that quota to 32 MiB, and [let the application fill it](etcd-quota-brownout/report.md). etcd then rejected the
           application's writes, and also {full} Lease renewals, which are the heartbeats of nodes and controllers.
       - picture: etcd-quota-brownout
       - text: >-

@@ -27,7 +27,7 @@ severities:
 caption: >-
   The order is our judgement of the harm. It does not say how often a risk occurs, because kab provokes each one. kab measured on
   two cores, and on no managed cluster. The alerts are in `scenarios/design-monitoring/alerts.yaml`, the checks are those of
-  `kab inspect`, and `docs/design.md` has the files of the remedies.
+  `kab inspect`, and `docs/design-files.md` has the files of the remedies.
 
 risks:
   - risk: The data die with the cluster, and a restore loses more

@@ -1,0 +1,120 @@
+//! Runs the commands of `docs/leaving.md` with a control plane and PostgreSQL.
+
+use kab_lab::assets::ServerFinder;
+use kab_lab::local::ComponentSpec;
+use kab_lab::process::Supervisor;
+use kab_lab::progress::Silent;
+use kab_lab::servers::{Servers, ServersSpec};
+use kab_lab::state::Labs;
+use kab_test_needs::needs;
+use serde_json::{Value, json};
+
+use super::chart::shell_with_chart;
+use super::design_files::order;
+use super::existing::Cluster;
+use crate::blocks::blocks;
+use crate::common::Sandbox;
+use crate::common::shell::{Shell, commands_of};
+
+const NOTES: [(&str, &str); 4] = [
+    ("first", "\"quoted\", 'single'\t\u{1}\u{2}\r\n\\.\nü😀"),
+    ("backslashes", r"C:\new\\ \N \u0000 \"),
+    ("nul", "a\0\0b\\\0"),
+    ("refunded", ""),
+];
+
+fn fill(shell: &Shell, cluster: &Cluster) {
+    shell.succeeds(
+        "sed 's/order/depot/g; s/Order/Depot/; s/Namespaced/Cluster/; s/integer/number/' scenarios/design/crd.yaml |
+            kubectl apply -f - -f scenarios/design/crd.yaml
+        kubectl create namespace tenant-1
+        kubectl label namespace tenant-1 shop.example.com/tenant=true
+        helm install orders-guards release/chart -f release/chart/examples/shop.yaml --set tenants.tenant-1.priorityLevel=a",
+    );
+    shell.await_success("kubectl get orders,depots", "");
+    for (name, note) in NOTES {
+        let mut object = order(name);
+        object["metadata"]["finalizers"] = json!(["shop.example.com/refund"]);
+        object["spec"]["note"] = note.into();
+        object["spec"]["quantity"] = i64::MAX.into();
+        let stored =
+            cluster.create("/apis/shop.example.com/v1/namespaces/tenant-1/orders", &object);
+        let owner = json!({ "apiVersion": stored["apiVersion"], "kind": "Order", "name": name, "uid": stored["metadata"]["uid"] });
+        let receipt = json!({ "metadata": { "name": name, "ownerReferences": [owner] } });
+        cluster.create("/api/v1/namespaces/tenant-1/configmaps", &receipt);
+    }
+    let mut depot = order("main");
+    depot["kind"] = "Depot".into();
+    depot["spec"]["quantity"] = 1.1e30.into();
+    cluster.create("/apis/shop.example.com/v1/depots", &depot);
+    shell.succeeds("kubectl delete -n tenant-1 order refunded --wait=false");
+}
+
+#[needs(nightly, helm)]
+#[test]
+fn the_procedure_moves_all_data_into_postgresql_and_notices_a_difference() {
+    let sandbox = Sandbox::new();
+    let cluster = Cluster::start(&sandbox, Some(ComponentSpec::default()));
+    let shell = shell_with_chart(&sandbox, &cluster);
+    fill(&shell, &cluster);
+
+    let programs = ServerFinder::from_env().unwrap().find(true, &Silent).unwrap();
+    let state = tempfile::tempdir().unwrap();
+    let dir = Labs::at(state.path()).create(None).unwrap();
+    let supervisor = Supervisor::new().unwrap();
+    let spec = ServersSpec { given: None, ..ServersSpec::from_env(dir.path().join("logs")) };
+    let starting = Servers::start(&spec, &programs, &dir, &supervisor, &Silent);
+    let servers = cluster.runtime.block_on(starting).unwrap();
+    let url = servers.postgres_url();
+    let sql =
+        |query: &str| shell.run(&format!("psql '{url}' -XAt -v ON_ERROR_STOP=1"), query).unwrap();
+
+    let names = &blocks("leaving.md", "sh")[0].text;
+    let with_names =
+        |block| format!("{names}database='{url}' crds=\"$crds depots.$group\"\n{block}");
+    let page: Vec<_> = commands_of("leaving.md").into_iter().map(with_names).collect();
+    let [stop, probe, export, load, compare, allow, delete, uninstall, remove] = &page[..] else {
+        panic!("the page has changed")
+    };
+
+    // The comparison finds a write between an export and the stop.
+    let pay = r#"kubectl patch -n tenant-1 order first --subresource status --type merge -p '{"status":{"phase":"Paid"}}'"#;
+    for script in [export, pay, stop, load] {
+        shell.succeeds(script);
+    }
+    shell.fails(compare, "differ: [('Order', 'tenant-1', 'first')]");
+    sql("DROP TABLE objects");
+    shell.await_error(probe, "moving to a database");
+    shell.fails(&pay.replace("Paid", "Shipped"), "moving to a database");
+    shell.fails("kubectl delete depot main", "moving to a database");
+
+    shell.succeeds(export);
+    let lists = shell.succeeds(load);
+    let named: Vec<_> = lists.lines().filter_map(|line| line.split("/orders/").nth(1)).collect();
+    assert_eq!(named, ["nul", "refunded"]);
+    assert_eq!(shell.succeeds(compare), "all 5 objects are equal\n");
+    for (name, note) in NOTES {
+        let row = sql(&format!(
+            "SELECT json_build_array(object #>> '{{spec,note}}', (object #>> '{{spec,quantity}}')::bigint) FROM objects WHERE path LIKE '%/{name}'"
+        ));
+        let row: Value = serde_json::from_str(&row).unwrap();
+        assert_eq!(row, json!([note.replace('\0', "\u{fffd}"), i64::MAX]));
+    }
+    shell.fails(load, "already exists");
+    sql("UPDATE objects SET object = jsonb_set(object, '{spec,quantity}', '9223372036854775806') WHERE path LIKE '%/first';
+        DELETE FROM objects WHERE path LIKE '%/main'");
+    shell.fails(compare, "differ: [('Order', 'tenant-1', 'first'), ('Depot', None, 'main')]");
+
+    shell.succeeds(allow);
+    shell.await_success(probe, "");
+    shell.fails(&format!("echo '{}' | kubectl create -f -", order("late")), "moving to a database");
+    shell.succeeds(delete);
+    shell.succeeds(uninstall);
+    shell.await_success(remove, "");
+    let kinds = "crds,validatingadmissionpolicies,flowschemas,clusterroles,rolebindings";
+    assert!(!shell.succeeds(&format!("kubectl get {kinds} -A -o name")).contains("shop"));
+    let receipt = cluster.get("/api/v1/namespaces/tenant-1/configmaps/first");
+    assert_eq!(receipt["metadata"]["name"], "first");
+    assert_eq!(receipt["metadata"]["ownerReferences"], Value::Null);
+    cluster.runtime.block_on(servers.stop_now());
+}

@@ -22,10 +22,6 @@ pub fn run(args: &List) -> Result<Exit, Failure> {
     } else if std::io::stdout().is_terminal() {
         print(&wrapped(by_family(folder, &entries, widest)))?;
     } else {
-        for (suite, summary) in family_summaries() {
-            let suite = format!("{PREFIX}{suite}");
-            print(&format!("{suite:widest$}  {summary}"))?;
-        }
         for entry in &entries {
             print(&format!("{:widest$}  {}", entry.name, summary_line(entry)))?;
         }

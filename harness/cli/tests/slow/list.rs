@@ -41,7 +41,13 @@ fn a_copy_is_validated_if_it_or_a_manifest_has_changed() {
         }
     }
     let list = |code| stdout(sandbox.kab(&["list"]).current_dir(sandbox.path()), code);
-    assert!(list(0).starts_with("suite:load "));
+    let json = stdout(sandbox.kab(&["list", "--json"]).current_dir(sandbox.path()), 0);
+    let scenarios: Vec<Value> = serde_json::from_str(&json).unwrap();
+    let names = scenarios.iter().map(|scenario| scenario["name"].as_str());
+    assert!(
+        list(0).lines().map(|line| line.split(' ').next()).eq(names),
+        "a pipe gets only scenarios"
+    );
     for file in ["design-size.yaml", "design/crd.yaml"].map(|name| folder.join(name)) {
         let text = fs::read_to_string(&file).unwrap();
         fs::write(&file, format!("{text}broken: [\n")).unwrap();

@@ -68,7 +68,7 @@ spec:
         steps.taken.request.path: *ofAnotherUser
       expect: refuted
   picture:
-    shows: What the user Ann can do in a shop with 2,000 other users, and what a page with her newest 20 orders costs.
+    shows: What the user Ann can do in a shop with up to 2,000 other users, and what a page with her newest 20 orders costs.
     note: >-
       Four clients send as fast as they can for 4 s, so only large differences in the rates count. With roles, a page takes 20 GETs, and Ann must
       know the names. With a gateway, users have no permissions of their own. The other application reads a ConfigMap in its own namespace, or a row of its own table.
@@ -99,6 +99,21 @@ spec:
   entity:
     manifest: design/crd.yaml
     template: { spec: { number: "{name}", customer: ann, quantity: 1, note: "{text}" } }
+  optional:
+    - providers: [local, kind, k3s]
+      warn: true
+      without: >-
+        This run leaves out the steps of scale, because they would slow down other applications. On Kubernetes, it has only one user
+        besides Ann, creates no ClusterRoleBindings, and measures no rates.
+      parts:
+        [steps.fewRoles.apply.count, steps.fewOrders.apply.count, steps.fewNamespaces.apply.count,
+         steps.foreignReads.request.repeat, steps.found.request.repeat, steps.ownReads.request.repeat,
+         steps.fewPages, steps.fewOther, steps.manyRoles, steps.manyOrders, steps.manyNamespaces, steps.manyPages, steps.manyOther,
+         steps.busyOther, steps.browsing, steps.design, steps.active, steps.crowd,
+         steps.globalBindings, steps.globalOther, steps.moreBindings, steps.moreOther,
+         steps.rowFewPages, steps.rowFewOther, steps.rowManyPages, steps.rowManyOther,
+         claims.pages-get-slower, claims.idle-users-slow-down-others, claims.cluster-bindings-slow-down-others,
+         claims.the-design-serves-a-crowd, claims.each-user-reads-an-own-order, picture.note, picture.steps.10, picture.steps.7]
 
   steps:
     - name: shop
@@ -327,7 +342,7 @@ spec:
       problem: confirmed
       needs: [taken.status == 201, reused.status == 200]
       confirmed: list.status == 403 && reused.count > 0
-      refuted: list.status == 200 && list.count == 25 && reused.count == 0 && foreignReads.outcomes.denied == 2000
+      refuted: list.status == 200 && list.count == 25 && reused.count == 0 && foreignReads.outcomes.denied == foreignReads.attempts
       threshold: The leak lasts until the application removes the name from Ann's role. Names that are never used again avoid it.
       expect: { bare: confirmed }
 
@@ -406,6 +421,15 @@ spec:
         ownReads.outcomes.applied < 2000
         || fewPages.outcomes.applied + manyPages.outcomes.applied + browsing.outcomes.applied < fewPages.attempts + manyPages.attempts + browsing.attempts
         || fewOther.outcomes.applied + manyOther.outcomes.applied + busyOther.outcomes.applied < fewOther.attempts + manyOther.attempts + busyOther.attempts
+
+    # This one remains without the steps of scale.
+    - id: another-user-reads-an-own-order
+      systems: *bare
+      control: true
+      statement: A user other than Ann gets an order of their own.
+      otherwise: No user other than Ann gets an order of their own.
+      confirmed: ownReads.outcomes.applied > 0
+      refuted: ownReads.outcomes.applied == 0
 
     - id: each-user-reads-an-own-row
       systems: *sql

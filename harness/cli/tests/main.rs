@@ -15,6 +15,7 @@ mod compare;
 mod credentials;
 mod design_coverage;
 mod dry_run;
+mod end_users;
 mod export;
 mod init;
 mod inspect;

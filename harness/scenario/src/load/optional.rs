@@ -13,7 +13,7 @@ use crate::parse::substring;
 use crate::parse::tree::{Data, Node};
 
 /// Removes the groups that cannot run from the document `root`. Returns a warning for each, unless
-/// the group is meant for other providers.
+/// the group is meant for other providers and has no `warn`.
 pub(crate) fn leave_out(root: &mut Node) -> Vec<Problem> {
     let mut warnings = Vec::new();
     for group in groups(root) {
@@ -34,14 +34,38 @@ pub(crate) fn leave_out(root: &mut Node) -> Vec<Problem> {
         if cause.is_none() && !is_for_others {
             continue;
         }
+        let without = group.text_at("without").unwrap_or_default();
+        if is_for_others && let Some(warn) = group.get("warn").filter(|warn| warn.to_json() == true)
+        {
+            let message = format!(
+                "with the provider `{provider}`, kab leaves out parts of this scenario. {without}"
+            );
+            warnings.push(warn.problem(message).unsupported().warning());
+        }
         *root = reduced;
+        remove_from_remedies(root, &group);
         if let Some(Node { data: Data::String(question), .. }) = root.at_mut("/spec/question") {
             question.push(' ');
-            question.push_str(group.text_at("without").unwrap_or_default());
+            question.push_str(without);
         }
         warnings.extend(cause.map(|cause| cause.leaves_out(removed.join(", "))));
     }
     warnings
+}
+
+/// A remedy cannot change a step that is left out.
+fn remove_from_remedies(root: &mut Node, group: &Node) {
+    let paths = group.items_of("parts").iter().filter_map(Node::text);
+    let steps: Vec<_> =
+        paths.filter(|path| path.starts_with("steps.")).map(|path| format!("{path}.")).collect();
+    let Some(Node { data: Data::List(remedies), .. }) = root.at_mut("/spec/remedies") else {
+        return;
+    };
+    for remedy in remedies {
+        if let Some(Node { data: Data::Map(sets), .. }) = remedy.get_mut("set") {
+            sets.retain(|(path, _)| !steps.iter().any(|step| path.name.starts_with(step)));
+        }
+    }
 }
 
 /// Reports optional parts that do not exist. Call it before `--set`, which may remove some.
@@ -119,6 +143,13 @@ spec:
         let (local, kind) = (loaded(&parts, &[]), loaded(&parts, &["cluster.provider=kind"]));
         let counts = |one: Loaded| (one.scenario.spec.steps.len(), one.warnings.len());
         assert_eq!([local, kind].map(|one| counts(one.unwrap())), [(2, 0), (3, 0)]);
+    }
+
+    #[test]
+    fn with_warn_other_providers_get_a_warning() {
+        let parts = format!("{ALL}], warn: true, providers: [kind");
+        assert!(loaded(&parts, &[]).unwrap().warnings[0].to_string().ends_with("No compaction."));
+        assert!(loaded(&parts, &["cluster.provider=kind"]).unwrap().warnings.is_empty());
     }
 
     #[test]

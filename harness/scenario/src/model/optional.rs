@@ -15,6 +15,9 @@ pub struct Optional {
     /// Leaves them out with every other provider, as for steps that need nodes [default: all].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub providers: Vec<Provider>,
+    /// Prints `without` as a warning if `providers` leaves them out [default: false].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub warn: bool,
     /// What is different without them, as a sentence. Reports add it to the question.
     pub without: String,
 }

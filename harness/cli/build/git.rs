@@ -28,7 +28,15 @@ fn sources(root: &Path) -> Vec<PathBuf> {
         entries.map(|entry| folder.join(entry.file_name())).collect::<Vec<_>>()
     };
     let of_crates = entries(Path::new("harness")).into_iter().flat_map(|folder| entries(&folder));
-    let others = ["Cargo.toml", "Cargo.lock", ".cargo", "kind-config", "scenarios"];
+    let others = [
+        "Cargo.toml",
+        "Cargo.lock",
+        "rust-toolchain.toml",
+        ".cargo",
+        "kind-config",
+        "scenarios",
+        "schemas",
+    ];
     of_crates.filter(|path| !path.ends_with("tests")).chain(others.map(PathBuf::from)).collect()
 }
 
@@ -42,4 +50,11 @@ fn git(root: &Path) -> Command {
 fn output(command: &mut Command) -> Option<String> {
     let output = command.output().ok().filter(|output| output.status.success())?;
     Some(String::from_utf8_lossy(&output.stdout).trim().to_owned())
+}
+
+#[test]
+fn the_compiler_and_the_embedded_schemas_are_sources() {
+    let sources = sources(Path::new("../.."));
+    let is_source = |name: &str| sources.contains(&name.into());
+    assert!(is_source("rust-toolchain.toml") && is_source("schemas") && !is_source("docs"));
 }

@@ -104,13 +104,54 @@ impl Requirements {
     }
 }
 
-/// With these, root gets the binaries in the same way as the user. Root keeps its own state, which the user could not clean up.
 fn variables_to_keep() -> Vec<String> {
-    const OTHERS: [&str; 6] =
-        ["KUBEBUILDER_ASSETS", "GOPROXY", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"];
     let names = env::vars_os().filter_map(|(name, _)| name.into_string().ok());
-    let names = names.filter(|name| {
-        name.starts_with("KAB_") && name != "KAB_STATE" || OTHERS.contains(&name.as_str())
-    });
-    ["PATH".to_owned()].into_iter().chain(names).collect()
+    ["PATH".to_owned()].into_iter().chain(names.filter(|name| is_kept(name))).collect()
+}
+
+/// Root must reach the same downloads, container engine and clusters as the user. It keeps its own state and caches,
+/// which the user could not clean up.
+fn is_kept(variable: &str) -> bool {
+    const PROXIES: [&str; 4] = ["HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY", "NO_PROXY"];
+    const OTHERS: [&str; 16] = [
+        "SSL_CERT_FILE",
+        "SSL_CERT_DIR",
+        "GOPROXY",
+        "GONOPROXY",
+        "GOSUMDB",
+        "GONOSUMDB",
+        "GOPRIVATE",
+        "GOTOOLCHAIN",
+        "DOCKER_HOST",
+        "DOCKER_CERT_PATH",
+        "DOCKER_TLS_VERIFY",
+        "CONTAINER_HOST",
+        "KUBEBUILDER_ASSETS",
+        "KUBECONFIG",
+        "NO_COLOR",
+        "RUST_LOG",
+    ];
+    variable.starts_with("KAB_") && variable != "KAB_STATE"
+        || PROXIES.iter().any(|proxy| proxy.eq_ignore_ascii_case(variable))
+        || OTHERS.contains(&variable)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_kept;
+
+    #[test]
+    fn root_gets_the_ways_to_downloads_and_engines_but_not_the_state() {
+        for name in [
+            "all_proxy",
+            "HTTP_PROXY",
+            "SSL_CERT_DIR",
+            "DOCKER_HOST",
+            "CONTAINER_HOST",
+            "KAB_ENGINE",
+        ] {
+            assert!(is_kept(name), "{name}");
+        }
+        assert!(!["KAB_STATE", "HOME", "GOCACHE", "LD_PRELOAD"].into_iter().any(is_kept));
+    }
 }

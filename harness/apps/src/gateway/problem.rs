@@ -11,6 +11,7 @@ use serde::Serialize;
 
 use super::Gateway;
 use super::messages::{NaiveError, ProblemView, ViolationView};
+use crate::entity::name_of;
 use crate::rules::{Content, Violation, violations};
 use crate::store::{Draft, StoreError, Timed};
 
@@ -151,6 +152,8 @@ impl ProblemKind {
 /// Facts about the failed request that refine the error response.
 #[derive(Clone, Copy, Default)]
 pub(super) struct ErrorContext<'a> {
+    /// The code of the Todo, as the client wrote it.
+    pub(super) code: Option<&'a str>,
     /// The Todo that the request tried to write.
     pub(super) draft: Option<&'a Draft<'a>>,
     /// Whether the request had `If-Match` or `If-None-Match`.
@@ -171,6 +174,15 @@ impl<S> Gateway<S> {
         let mut view = ProblemKind::of(error, context.conditional).view(error.reason());
         if matches!(error, StoreError::Invalid(_)) {
             view.errors = violated_rules(error.reason(), context.draft);
+        }
+        // The API server quotes the patterns of the schema, and knows some codes only by their hashes.
+        if !view.errors.is_empty() {
+            let rules: Vec<_> = view.errors.iter().map(|violation| &*violation.detail).collect();
+            view.detail = rules.join("; ").into();
+        } else if let Some(code) = context.code
+            && let Cow::Owned(hashed) = name_of(code)
+        {
+            view.detail = view.detail.replace(&hashed, code).into();
         }
         let mut response = problem(&view);
         if let StoreError::Throttled { after, .. } = error {

@@ -33,7 +33,15 @@ impl<S> Gateway<S> {
 
     /// Parses a JSON body. The error is the response to send.
     pub(super) fn parse<'a, T: Deserialize<'a>>(&self, body: &'a [u8]) -> Result<T, Response> {
-        serde_json::from_slice(body)
-            .map_err(|e| self.reject(ProblemKind::BadRequest, &e.to_string()))
+        serde_json::from_slice(body).map_err(|error| {
+            let reason = if body.trim_ascii().is_empty() {
+                "the body must be JSON, but it is empty".to_owned()
+            } else if error.is_data() {
+                format!("the body must be JSON with the fields of this route: {error}")
+            } else {
+                format!("the body must be JSON: {error}")
+            };
+            self.reject(ProblemKind::BadRequest, &reason)
+        })
     }
 }

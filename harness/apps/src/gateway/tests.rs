@@ -426,3 +426,15 @@ async fn duplicate_messages_are_rejected_if_enabled() {
     assert!(valid(true, "milk", list()).await.0);
     assert!(!valid(true, "other", Some((503, failure(503)))).await.0);
 }
+
+#[tokio::test]
+async fn a_body_that_is_no_todo_is_told_to_be_json() {
+    for (body, hint) in [("", "it is empty"), ("code=milk", "column 1"), ("{}", "missing field")] {
+        let request = Request::post("/api/todo").body(Body::from(body)).unwrap();
+        let response = hardened(None).0.oneshot(request).await.unwrap();
+        assert_eq!(response.status(), 400);
+        let text = axum::body::to_bytes(response.into_body(), usize::MAX).await.unwrap();
+        let text = String::from_utf8_lossy(&text);
+        assert!(text.contains("the body must be JSON") && text.contains(hint), "{text}");
+    }
+}

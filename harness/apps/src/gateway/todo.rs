@@ -65,7 +65,7 @@ pub(super) async fn create<S: Store + NoticeStore>(
         Err(error) => gateway.store_error(
             &done,
             error,
-            ErrorContext { draft: Some(&draft), conditional: false },
+            ErrorContext { code: Some(&draft.code), draft: Some(&draft), conditional: false },
         ),
     };
     let effect = done.result.as_ref().map_or(Effect::Nothing, Effect::Written);
@@ -113,7 +113,11 @@ pub(super) async fn get<S: Store + NoticeStore>(
             with_etag(StatusCode::NOT_MODIFIED.into_response(), revision)
         }
         Ok(entity) => with_etag(json(StatusCode::OK, &TodoView::from(entity)), &entity.revision),
-        Err(error) => gateway.store_error(&done, error, ErrorContext::default()),
+        Err(error) => gateway.store_error(
+            &done,
+            error,
+            ErrorContext { code: Some(&code), ..ErrorContext::default() },
+        ),
     };
     gateway.record(op, start, &done, response.status(), Effect::Nothing);
     Ok(freshness.mark(response))
@@ -173,7 +177,7 @@ pub(super) async fn update<S: Store + NoticeStore>(
     };
     let done = write(&gateway.store, op, Change::Replace(&draft), &conditions).await;
     let conditional = conditions.check() != Check::Nothing;
-    let context = ErrorContext { draft: Some(&draft), conditional };
+    let context = ErrorContext { code: Some(&draft.code), draft: Some(&draft), conditional };
     let response = match &done.result {
         Ok(entity) => with_etag(json(StatusCode::OK, &TodoView::from(entity)), &entity.revision),
         Err(error) => gateway.store_error(&done, error, context),
@@ -217,7 +221,11 @@ pub(super) async fn delete<S: Store + NoticeStore>(
     let code = gateway.code(code, &request)?;
     let conditions = gateway.conditions(headers)?;
     let done = write(&gateway.store, op, Change::Remove(&code), &conditions).await;
-    let context = ErrorContext { draft: None, conditional: conditions.check() != Check::Nothing };
+    let context = ErrorContext {
+        code: Some(&code),
+        draft: None,
+        conditional: conditions.check() != Check::Nothing,
+    };
     let response = match &done.result {
         Ok(entity) => json(StatusCode::OK, &TodoView::from(entity)),
         Err(error) => gateway.store_error(&done, error, context),
@@ -228,7 +236,8 @@ pub(super) async fn delete<S: Store + NoticeStore>(
 }
 
 /// Turns a conflict into 412 Precondition Failed.
-const CONDITIONAL: ErrorContext<'static> = ErrorContext { draft: None, conditional: true };
+const CONDITIONAL: ErrorContext<'static> =
+    ErrorContext { code: None, draft: None, conditional: true };
 
 /// Attempts of a read followed by a write, if other clients change the Todo in between.
 const MAX_ATTEMPTS: u32 = 3;

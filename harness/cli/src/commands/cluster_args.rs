@@ -1,6 +1,7 @@
 //! Translates options such as `--provider` and `--servers` into `--set` overrides of the scenario. The run record
 //! stores overrides, so a resumed run uses the same cluster and servers.
 
+use kab_lab::kind::{Kind, KindError};
 use kab_lab::state::Labs;
 use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES};
 use kab_scenario::model::Provider;
@@ -38,6 +39,17 @@ impl ClusterArgs {
         let etcd = version(ETCD, "cluster.etcd.version", &self.etcd);
         let datastore = version(DATASTORE, "cluster.datastore", &self.datastore);
         Ok(fields.chain(kubernetes).chain(etcd).chain(datastore).collect())
+    }
+
+    /// Rejects a kept cluster that no run can use, before kab prepares anything for it.
+    pub fn check_lab(&self) -> Result<(), Failure> {
+        let name = if self.keep { Some(KEPT) } else { self.lab.as_deref() };
+        let Some(name) = name else { return Ok(()) };
+        let labs = Labs::from_env().or_exit(Exit::Environment)?;
+        match Kind::check_attachable(&labs, name) {
+            Err(KindError::NoLab { .. }) if self.keep => Ok(()),
+            checked => checked.or_exit(Exit::Environment),
+        }
     }
 
     /// Returns the name of the running cluster to reuse, if any. With `--keep`, starts it first if necessary.

@@ -39,6 +39,9 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     if rounds > 1 {
         rounds::check_cluster(name, &plan, args)?;
     }
+    if !args.dry_run {
+        args.cluster.check_lab()?;
+    }
     let requirements = Requirements::of([(name, &plan)], &args.assets)?;
     let advice = requirements.advice_to_run([&loaded]);
     if args.dry_run {

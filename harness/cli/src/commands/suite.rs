@@ -73,6 +73,9 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     }
     let (metadata, runs) = (&planned.suite.suite.metadata, &planned.suite.runs);
     let names = runs.iter().map(|run| &run.name);
+    if !args.dry_run {
+        args.cluster.check_lab()?;
+    }
     let requirements = Requirements::of(names.zip(&planned.plans), &args.assets)?;
     if args.dry_run {
         print(&format!("suite {}: {}\n", metadata.name, metadata.summary))?;

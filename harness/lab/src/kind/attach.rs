@@ -44,17 +44,27 @@ impl Kind {
         fs::write(&path, text).map_err(KindError::io("writing", &path))
     }
 
-    /// Takes exclusive use of the running cluster `name`. Pods write evidence to the subfolder
-    /// `run_name`.
-    pub fn attach(labs: &Labs, name: &str, run_name: &str) -> Result<Self, KindError> {
+    /// Fails if a run could not use the cluster `name` now. It needs no container engine.
+    pub fn check_attachable(labs: &Labs, name: &str) -> Result<(), KindError> {
+        Self::reserve(labs, name).map(drop)
+    }
+
+    fn reserve(labs: &Labs, name: &str) -> Result<Self, KindError> {
         let lab = labs.list()?.into_iter().find(|lab| lab.name == name && lab.held);
         if lab.as_ref().is_some_and(|lab| lab.system().is_some()) {
             return Err(KindError::HasSystem(name.to_owned()));
         }
         let path = lab.map(|lab| lab.path).ok_or_else(|| no_such_cluster(labs, name))?;
         let mut kind = Self::from_saved(&path)?.ok_or_else(|| no_such_cluster(labs, name))?;
-        kind.subfolder = Some(run_name.to_owned());
         kind.run_lock = Some(lock(&path, name)?);
+        Ok(kind)
+    }
+
+    /// Takes exclusive use of the running cluster `name`. Pods write evidence to the subfolder
+    /// `run_name`.
+    pub fn attach(labs: &Labs, name: &str, run_name: &str) -> Result<Self, KindError> {
+        let mut kind = Self::reserve(labs, name)?;
+        kind.subfolder = Some(run_name.to_owned());
         kind.find_nodes()?;
         // A killed run may have left faults in place.
         kind.revert_faults();

@@ -323,11 +323,11 @@ fn check_axis_values(root: &Node, axes: &mut [ResolvedAxis]) -> Vec<Problem> {
     problems
 }
 
-/// Warns if the scenario's name differs from its file name.
+/// Warns if the scenario's name differs from its file name. kab itself names the copy in a run's folder `scenario.yaml`.
 fn misnamed(root: &Node, path: Option<&Path>) -> Option<Problem> {
     let name = root.get("metadata")?.get("name")?;
     let stem = path?.file_stem()?.to_str()?;
-    if name.text() == Some(stem) {
+    if name.text() == Some(stem) || stem == "scenario" {
         return None;
     }
     let message = format!("this scenario is named `{}`, but its file `{stem}`", name.text()?);

@@ -1,9 +1,8 @@
 //! `kab publish`: writes the pages of a suite to a folder that can be shared.
 //!
 //! The starting point is the first argument if that is a suite, or else the pages already in the target folder.
-//! The other arguments are single runs, which replace runs of that suite.
+//! The other arguments are single runs, which replace runs of that suite. Without any suite, the pages list just these runs.
 
-use anyhow::anyhow;
 use kab_evidence::clock::ClockAnchor;
 use kab_report::publish::{Publication, PublishError};
 use kab_scenario::load_suite;
@@ -37,14 +36,7 @@ pub fn run(args: &Publish) -> Result<Exit, Failure> {
             None => base = Some(Publication::new(record)),
         }
     }
-    let mut publication = base.ok_or_else(|| Failure {
-        exit: Exit::Usage,
-        error: anyhow!(
-            "{} has no suite.json, and {} has no published data to add a run to; name the suite with `--suite`",
-            args.from[0].display(),
-            args.to.display()
-        ),
-    })?;
+    let mut publication = base.unwrap_or_else(Publication::without_suite);
     runs.iter().try_for_each(|run| publication.replace(run)).or_exit(Exit::Usage)?;
     if let Some(suite) = &current {
         for name in publication.revise(suite).or_exit(Exit::Usage)? {

@@ -25,8 +25,10 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
+use kab_evidence::clock::ClockAnchor;
 use kab_evidence::folder::FolderError;
-use kab_evidence::suite::{SuiteFolder, SuiteRecord};
+use kab_evidence::record::RunRecord;
+use kab_evidence::suite::{SUITE_VERSION, SuiteEntry, SuiteFolder, SuiteRecord};
 use kab_scenario::LoadedSuite;
 use kab_verdict::results::RunResults;
 use kab_verdict::{Evaluation, StoredRun};
@@ -38,6 +40,9 @@ use crate::matrix::{Matrix, PUBLISHED_RECORD, Report};
 use crate::output::{html, markdown};
 use crate::page::Page;
 use crate::past::PastError;
+
+/// Stands for the name of the suite on pages that were published without one.
+const SINGLE_RUNS: &str = "of single runs";
 
 /// The pages could not be published.
 #[derive(Debug, thiserror::Error)]
@@ -56,6 +61,8 @@ pub enum PublishError {
         "the published suite has no run named `{0}`; add it to the suite's file, and name that with `--suite`"
     )]
     NotInSuite(String),
+    #[error("two of these runs have the scenario `{0}`; publish each to a folder of its own")]
+    SameScenario(String),
     /// The scenarios have changed in more than texts and claims since these runs.
     #[error("these runs have other steps or settings than the suite has now: {}; run them again with its `set` and `systems`, and name their folders", .0.join(", "))]
     Outdated(Vec<String>),
@@ -80,6 +87,21 @@ impl Publication {
     /// Creates a publication without any run data.
     pub const fn new(record: SuiteRecord) -> Self {
         Self { record, runs: BTreeMap::new(), replacements: Vec::new() }
+    }
+
+    /// Creates a publication that takes a run of any scenario.
+    pub fn without_suite() -> Self {
+        Self::new(SuiteRecord {
+            schema_version: SUITE_VERSION,
+            kab_version: env!("CARGO_PKG_VERSION").to_owned(),
+            suite: SINGLE_RUNS.to_owned(),
+            summary: "What did these runs find?".to_owned(),
+            began: ClockAnchor::now(),
+            lacks_baseline: false,
+            without_needs: true,
+            moved: BTreeMap::new(),
+            runs: Vec::new(),
+        })
     }
 
     /// Whether `folder` contains published pages.
@@ -118,7 +140,7 @@ impl Publication {
     }
 
     /// Uses the run in `folder` for the suite entry with the same folder name, or else the same scenario name.
-    /// Fails if the run has no report, or no entry matches.
+    /// Fails if the run has no report, or if the pages belong to a suite and no entry matches.
     pub fn replace(&mut self, folder: &Path) -> Result<(), PublishError> {
         let data = RunData::read(folder)?
             .ok_or_else(|| PublishError::NoReport(folder.display().to_string()))?;
@@ -126,14 +148,38 @@ impl Publication {
         let entries = &self.record.runs;
         let entry = entries.iter().find(|entry| folder.ends_with(&entry.name));
         let entry = entry.or_else(|| entries.iter().find(|entry| entry.name == run.scenario.name));
-        let name =
-            entry.ok_or_else(|| PublishError::NotInSuite(run.scenario.name.clone()))?.name.clone();
+        let name = match entry {
+            _ if self.record.suite == SINGLE_RUNS => self.add_entry(run)?,
+            Some(entry) => entry.name.clone(),
+            None => return Err(PublishError::NotInSuite(run.scenario.name.clone())),
+        };
         self.replacements.push(name.clone());
         if run.clock.wall < self.record.began.wall && self.runs.is_empty() {
             self.record.began = run.clock;
         }
         self.runs.insert(name, data);
         Ok(())
+    }
+
+    /// Lists `run` in place of an earlier run of its scenario, and returns its name.
+    fn add_entry(&mut self, run: &RunRecord) -> Result<String, PublishError> {
+        let name = run.scenario.name.clone();
+        if self.replacements.contains(&name) {
+            return Err(PublishError::SameScenario(name));
+        }
+        self.record.runs.retain(|entry| entry.name != name);
+        self.record.runs.push(SuiteEntry {
+            part: "Runs".to_owned(),
+            name: name.clone(),
+            question: run.scenario.question.clone(),
+            scenario: name.clone(),
+            set: Vec::new(),
+            seed: run.scenario.seed,
+            repeat: None,
+            not_run: None,
+        });
+        self.record.runs.sort_by(|a, b| a.name.cmp(&b.name));
+        Ok(name)
     }
 
     /// Updates the texts and claims of each run from `suite`. Returns the runs whose steps or settings have changed since:

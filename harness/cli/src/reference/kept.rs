@@ -21,7 +21,12 @@ fn unknown(line: &str) -> Vec<&str> {
 
 #[test]
 fn old_commands_keep_their_options() {
-    let all = [include_str!("kept-cfd0910.txt"), include_str!("kept-bd88970.txt")].concat();
+    let all = [
+        include_str!("kept-cfd0910.txt"),
+        include_str!("kept-bd88970.txt"),
+        include_str!("kept-7b0e2182.txt"),
+    ]
+    .concat();
     for line in all.lines().filter(|line| !line.starts_with('#')) {
         assert_eq!(unknown(line), [""; 0], "{line}");
     }

@@ -24,7 +24,7 @@ fn main() -> ExitCode {
     nss::ignore_host_modules();
     kab_scenario::built_in::install(include!(concat!(env!("OUT_DIR"), "/built_in.rs")));
     let cli = Cli::parse();
-    init_logging(cli.verbose);
+    init_logging(&cli);
     progress::set_verbose(cli.verbose > 0);
     open_files::raise_limit();
     match dispatch(cli.command) {
@@ -65,10 +65,13 @@ fn dispatch(command: Command) -> Result<Exit, Failure> {
 }
 
 /// Logs warnings to stderr, or more with `-v` or `RUST_LOG`. Warnings of the kube clients are off by default,
-/// because scenarios break connections on purpose.
-fn init_logging(verbose: u8) {
+/// because scenarios break connections on purpose. The log of a kept system also has the restarts of its pods.
+fn init_logging(cli: &Cli) {
     let default = ["warn,kube_client=error,kube_runtime=error", "info", "debug"];
-    let default = default[usize::from(verbose.min(2))];
+    let mut default = default[usize::from(cli.verbose.min(2))].to_owned();
+    if matches!(cli.command, Command::Hold(_)) {
+        default += ",kab::restarts=info";
+    }
     let filter = tracing_subscriber::EnvFilter::try_from_default_env()
         .unwrap_or_else(|_| tracing_subscriber::EnvFilter::new(default));
     tracing_subscriber::fmt()

@@ -56,6 +56,10 @@ impl ContainerProcess {
 
     /// Restarts the process. The backoff doubles, or resets if the last start was long ago.
     pub(super) async fn restart(&mut self, shared: &Shared) -> Result<(), StandInError> {
+        if let Some(exit) = self.child.has_ended() {
+            // No warning, because scenarios kill containers on purpose.
+            tracing::info!(target: "kab::restarts", "{} exited ({exit}), so kab starts it again", self.launch.title);
+        }
         let was_stable = Mono::now().since(self.started) > MAX_BACKOFF;
         let doubled = self.backoff.saturating_mul(2).min(MAX_BACKOFF);
         self.backoff = if was_stable { MIN_BACKOFF } else { doubled };

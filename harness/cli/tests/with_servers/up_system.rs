@@ -45,15 +45,49 @@ pub fn listening(terminal: &Terminal<'_>) -> Vec<SocketAddr> {
     sockets.iter().map(|socket| socket.local_address).collect()
 }
 
-/// Kills the process that has `word` in its command line, and waits for its successor.
-fn kill_and_await_restart(terminal: &Terminal<'_>, word: &str) {
+/// Returns the process that has `word` in its command line.
+fn find(terminal: &Terminal<'_>, word: &str) -> Option<u32> {
     let has_word = |process: &Process| {
         process.cmdline().unwrap_or_default().iter().take(3).any(|part| part.ends_with(word))
     };
-    let find = || processes(terminal).find(has_word).map(|process| process.pid.cast_unsigned());
-    let killed = find().unwrap();
+    processes(terminal).find(has_word).map(|process| process.pid.cast_unsigned())
+}
+
+fn kill_and_await_restart(terminal: &Terminal<'_>, word: &str) {
+    let killed = find(terminal, word).unwrap();
     kill(killed, Signal::KILL);
-    eventually(|| find().filter(|pid| *pid != killed).map(drop).ok_or(format!("no new {word}")));
+    eventually(|| {
+        find(terminal, word).filter(|pid| *pid != killed).map(drop).ok_or(format!("no new {word}"))
+    });
+}
+
+fn assert_errors_use_the_words_of_the_client(terminal: &Terminal<'_>) {
+    let detail = |request: &str| {
+        let body = terminal.run(&format!("curl -sS $KAB_GATEWAY/api/todo{request}")).unwrap();
+        serde_json::from_str::<serde_json::Value>(&body).unwrap()["detail"].to_string()
+    };
+    let todo = r#" -d '{"code":"Tea","message":"m","when":"2030-01-01T09:00:00Z"}'"#;
+    assert_eq!(
+        detail(&todo.replace("T09:00:00Z", "")),
+        r#""when: must be a date and time of RFC 3339""#
+    );
+    for request in ["/Tea", "/Tea -X DELETE", &format!("/Tea -X PUT{todo}")] {
+        assert!(detail(request).contains("Tea"), "{request}");
+    }
+    assert_eq!(detail(todo), "null");
+    assert!(detail(todo).contains("Tea"));
+}
+
+fn assert_restores_the_export_of_7b0e2182(terminal: &Terminal<'_>) {
+    let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+    let found = terminal.run(&format!(
+        "cd {root}/harness/report/tests/fixtures/7b0e2182/backup
+         kubectl apply -f ../inspect/old.yaml
+         kubectl wait --for condition=Established -f ../inspect/old.yaml
+         {root}/scenarios/design-backup/backup.py restore test.example.com/v1 lamps.jsonl.gz
+         kubectl get lamp desk -n default -o jsonpath={{.spec.watts}},{{.status.lit}}"
+    ));
+    assert!(found.unwrap().ends_with("40,true"));
 }
 
 fn assert_no_files(sandbox: &Sandbox) {
@@ -78,8 +112,33 @@ fn two_systems_keep_their_addresses_and_data_until_they_are_removed() {
         assert!(error.contains("kab up --name database --system conventional"), "{error}");
     }
 
+    assert_errors_use_the_words_of_the_client(&policy);
+    for scenario in ["quickstart", "suite:quick"] {
+        let error = assert_exit(
+            &sandbox.output(&[
+                "run",
+                scenario,
+                "--lab",
+                "policy",
+                "--out",
+                sandbox.out().to_str().unwrap(),
+            ]),
+            4,
+        );
+        assert!(error.contains("has a system") && !error.contains("container engine"), "{error}");
+        assert!(!sandbox.out().exists());
+    }
+
+    let noted_exit = "grep 'exited (signal 9' $KAB_LOGS/kab.log";
+    for (terminal, options) in
+        [(&policy, "policy --system hardenedPolicy"), (&database, "database --system conventional")]
+    {
+        terminal.run(noted_exit).unwrap_err();
+        kill(find(terminal, "gateway").unwrap(), Signal::KILL);
+        terminal.run(&format!("kab up --name {options}; curl -fsS $KAB_GATEWAY/api/todo")).unwrap();
+        terminal.run(noted_exit).unwrap();
+    }
     kill_and_await_restart(&policy, "operator");
-    kill_and_await_restart(&database, "gateway");
     policy.assert_files_are_limited();
     database.assert_serves();
     assert!(database.run(commands[1]).unwrap().contains("Try kab"));
@@ -127,6 +186,7 @@ fn servers_start_again_and_tokens_are_renewed() {
     drop(database);
 
     let (cluster, _) = up(&sandbox, "cluster", "hardened");
+    assert_restores_the_export_of_7b0e2182(&cluster);
     // This invalidates all tokens, as their expiry would. A new API server has not cached any of them.
     cluster.run("kubectl delete serviceaccounts --all").unwrap();
     for server in ["etcd", "kube-apiserver"] {
@@ -137,9 +197,8 @@ fn servers_start_again_and_tokens_are_renewed() {
     cluster
         .run(r#"kubectl patch k8sasbackend kab01 --type merge -p '{"spec":{"size":0}}'"#)
         .unwrap();
-    eventually(|| {
-        cluster
-            .run("kab up --name cluster --system hardened 2>&1 | grep 'cannot connect'")
-            .map(drop)
-    });
+    eventually(|| cluster.run("! curl -fsS $KAB_GATEWAY/api/todo").map(drop));
+    let again = sandbox.output(&["up", "--name", "cluster", "--system", "hardened"]);
+    assert!(assert_exit(&again, 4).contains("cannot connect"));
+    assert_eq!(String::from_utf8(again.stdout).unwrap(), cluster.run("echo $KUBECONFIG").unwrap());
 }

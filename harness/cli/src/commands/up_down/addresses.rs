@@ -1,8 +1,6 @@
 //! Prints how to reach a system: for a user on stderr, and for a script on stdout.
 
-use std::net::TcpStream;
 use std::path::Path;
-use std::time::Duration;
 
 use kab_lab::state::SystemAccess;
 use kab_scenario::model::System;
@@ -11,20 +9,11 @@ use crate::args::Up;
 use crate::commands::print;
 use crate::exit::Failure;
 
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
-
 const FIRST_TODO: &str = r#"{"code":"hello","message":"Try kab","when":"2030-01-01T09:00:00Z"}"#;
 
 pub fn print_all(args: &Up, system: System, access: &SystemAccess) -> Result<(), Failure> {
     let gateway = format!("http://{}", access.gateway);
     let kubeconfig = access.kubeconfig.as_deref();
-    match TcpStream::connect_timeout(&access.gateway, CONNECT_TIMEOUT) {
-        Ok(_) => anstream::eprintln!("\nThe system \"{system}\" is running.\n"),
-        Err(error) => anstream::eprintln!(
-            "\nwarning: kab cannot connect to the gateway of the system \"{system}\": {error}.\n\
-             If you have deleted it or scaled it to zero, undo that, or delete the system and start it again.\n"
-        ),
-    }
     anstream::eprintln!("  gateway     {gateway}\n  logs        {}", access.logs.display());
     if let Some(path) = kubeconfig {
         anstream::eprintln!("  kubeconfig  {} (context {})", path.display(), access.context);

@@ -3,6 +3,7 @@
 //! kab's child processes exit with their parent, so `kab up` starts `kab hold` in the background to own them.
 
 mod addresses;
+mod gateway;
 mod system;
 
 use std::ffi::OsString;

@@ -15,7 +15,7 @@ use kab_scenario::model::{Provider, System};
 use kab_scenario::{Loaded, Plan};
 use rustix::process::{Signal, getppid, set_parent_process_death_signal};
 
-use super::addresses;
+use super::{addresses, gateway};
 use crate::args::{ClusterArgs, Up, UpProvider};
 use crate::commands::one_run::{Reuse, request};
 use crate::commands::{block_on, problem_style};
@@ -92,8 +92,22 @@ fn print_running(args: &Up, system: System, lab: &LabEntry) -> Result<Exit, Fail
             lab.name
         )
     });
-    addresses::print_all(args, system, &access.or_exit(Exit::Environment)?)?;
-    Ok(Exit::AsExpected)
+    let access = access.or_exit(Exit::Environment)?;
+    let serving = gateway::await_serving(access.gateway, gateway::READY_TIMEOUT);
+    if serving.is_ok() {
+        anstream::eprintln!("\nThe system \"{system}\" is running.\n");
+    }
+    // The user also needs the addresses to repair the system.
+    addresses::print_all(args, system, &access)?;
+    let Err(error) = serving else { return Ok(Exit::AsExpected) };
+    let undo = if system.on_kubernetes() {
+        "; if you have deleted it or scaled it to zero, undo that"
+    } else {
+        ""
+    };
+    let cause = with_causes(&*error);
+    Err(anyhow!("the system \"{system}\" does not serve: {cause}. Check its logs{undo}"))
+        .or_exit(Exit::Environment)
 }
 
 pub fn name_in_use(args: &Up, running: &SystemRecord) -> Failure {

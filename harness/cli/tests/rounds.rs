@@ -38,6 +38,15 @@ fn read_json(sandbox: &Sandbox, file: &str) -> Value {
     serde_json::from_str(&sandbox.read(file)).unwrap()
 }
 
+fn set_in_each_round(sandbox: &Sandbox, sets: &[&str]) {
+    for round in 1..=3 {
+        let file = format!("round-{round}/record.json");
+        let mut record = read_json(sandbox, &file);
+        record["scenario"]["set"] = json!(sets);
+        fs::write(sandbox.out().join(file), record.to_string()).unwrap();
+    }
+}
+
 /// Asserts the exit code, and returns all output.
 #[track_caller]
 fn kab(sandbox: &Sandbox, args: &[&str], code: i32) -> String {
@@ -58,14 +67,9 @@ fn rounds_in_junit(sandbox: &Sandbox, code: i32) -> [bool; 3] {
 #[test]
 fn a_round_without_an_expected_problem_fails_the_run_but_does_not_hide_the_problem() {
     let sandbox = stored();
-    for round in 1..=3 {
-        let file = format!("round-{round}/record.json");
-        let mut record = read_json(&sandbox, &file);
-        record["scenario"]["set"] = json!(["claims.it-works.problem=confirmed"]);
-        fs::write(sandbox.out().join(file), record.to_string()).unwrap();
-    }
+    set_in_each_round(&sandbox, &["claims.it-works.problem=confirmed"]);
     let terminal = kab(&sandbox, &["report", "run"], 1);
-    assert!(terminal.contains("✗ problem in 2 of 3 runs"), "{terminal}");
+    assert!(terminal.contains("✗ problem in 2 of 3 rounds"), "{terminal}");
     assert!(terminal.contains("Round 2: The claim it-works was refuted"), "{terminal}");
     assert_eq!(rounds_in_junit(&sandbox, 1), [false, true, false]);
 }
@@ -82,7 +86,7 @@ fn stored_and_published_rounds_keep_each_verdict_and_each_number() {
     let sandbox = stored();
     for folder in ["run", "pages/second-round-fails"] {
         let terminal = kab(&sandbox, &["report", folder], 1);
-        assert!(terminal.contains("problem in 1 of 3 runs: The statement fails."), "{terminal}");
+        assert!(terminal.contains("problem in 1 of 3 rounds: The statement fails."), "{terminal}");
     }
     let mut times = [1, 2, 3].map(|round| {
         let report = read_json(&sandbox, &format!("round-{round}/report.json"));
@@ -93,6 +97,7 @@ fn stored_and_published_rounds_keep_each_verdict_and_each_number() {
     times.sort_by(f64::total_cmp);
     assert_eq!(number["value"], times[1]);
     assert!(sandbox.read("report.md").contains("--seed 1 --repeat 3"));
+    assert!(sandbox.read("report.md").contains("Verdicts that vary"));
     assert!(sandbox.read("rounds.svg").contains("Time of a list"));
 
     let gauges = kab(&sandbox, &["export", "run", "--prometheus"], 0);
@@ -107,7 +112,7 @@ fn stored_and_published_rounds_keep_each_verdict_and_each_number() {
     );
     kab(&sandbox, &["publish", "run", "pages"], 0);
     assert!(
-        sandbox.read("../pages/second-round-fails/report.md").contains("problem in 1 of 3 runs")
+        sandbox.read("../pages/second-round-fails/report.md").contains("problem in 1 of 3 rounds")
     );
 }
 
@@ -116,9 +121,18 @@ fn only_rounds_that_agree_are_green_and_one_bad_round_is_a_regression() {
     let good = with_second_round(|_| ());
     let terminal = kab(&good, &["report", "run"], 0);
     assert!(
-        terminal.contains("✓ No problem found") && !terminal.contains("Verdicts that vary"),
+        terminal.contains("✓ No problem found")
+            && !good.read("report.md").contains("Verdicts that vary"),
         "{terminal}"
     );
+    assert!(terminal.contains("combines 3 rounds") && terminal.contains("Time of a list: "));
+    assert_eq!(
+        [": No problem found\n", "The list works"].map(|text| terminal.matches(text).count()),
+        [3, 1],
+        "{terminal}"
+    );
+    let shown = &read_json(&good, "report.json")["record"]["round"]["number"];
+    assert!(terminal.contains(&format!("3 of 3 rounds. Round {shown}:")), "{terminal}");
     assert_eq!(rounds_in_junit(&good, 0), [false; 3]);
     assert!(
         !terminal.contains("another build")
@@ -127,7 +141,7 @@ fn only_rounds_that_agree_are_green_and_one_bad_round_is_a_regression() {
     let bad = format!("{STORED}/run");
     for (a, b, code) in [("run", "run", 0), ("run", &bad, 1), ("run/round-1", &bad, 1)] {
         let comment = kab(&good, &["compare", a, b, "--fail-on", "regression"], code);
-        assert!(comment.contains("the medians of 3 runs"), "{comment}");
+        assert!(comment.contains("the medians of 3 rounds"), "{comment}");
     }
 }
 
@@ -183,4 +197,74 @@ fn a_repeat_that_cannot_work_is_rejected_before_anything_starts() {
         let message = kab(&sandbox, &[&["run", "--dry-run"], args].concat(), 2);
         assert!(message.contains(reason), "{message}");
     }
+}
+
+#[test]
+fn rounds_that_have_not_finished_give_no_verdict() {
+    let sandbox = with_second_round(|record| {
+        record["state"] = json!({ "state": "interrupted" });
+        record["cells"][0]["steps"].as_array_mut().unwrap().pop();
+    });
+    fs::remove_dir_all(sandbox.out().join("round-3")).unwrap();
+    for text in [kab(&sandbox, &["report", "run"], 3), sandbox.read("report.md")] {
+        assert!(text.contains("1 of 3 rounds finished"), "{text}");
+        assert!(
+            !["combines", "nconclusive in", "vary"].iter().any(|words| text.contains(words)),
+            "{text}"
+        );
+    }
+    let verdict = &read_json(&sandbox, "report.json")["record"]["verdicts"][1];
+    assert_eq!(verdict["verdict"], "inconclusive");
+    assert_eq!(verdict["rounds"], json!(["confirmed", null, null]));
+}
+
+#[test]
+fn the_first_line_names_what_a_later_claim_found_in_postgresql_alone() {
+    const ANY: &str = "claims.it-works.expect={}";
+    const HARMLESS: &str = "claims.it-works.problem=never";
+    let sandbox = stored();
+    for (sets, folder, code, line) in [
+        (&[ANY][..], "run/round-1", 0, "✓ No problem found: The list works"),
+        (&[ANY], "run/round-2", 0, "✗ Problem found: The statement fails"),
+        (&[], "run/round-2", 1, "✗ Problem found: The statement fails"),
+        (
+            &[HARMLESS],
+            "run/round-2",
+            1,
+            "A claim did not come out as expected: The statement fails",
+        ),
+        (&[HARMLESS, ANY], "run", 0, "The rounds disagree"),
+    ] {
+        set_in_each_round(&sandbox, sets);
+        let terminal = kab(&sandbox, &["report", folder], code);
+        assert!(terminal.contains(line), "{sets:?}: {terminal}");
+    }
+}
+
+#[test]
+fn runs_can_be_published_without_a_suite() {
+    let sandbox = stored();
+    let other = format!("{STORED}/../version-2/quickstart");
+    for run in ["run/round-1", &other, "run"] {
+        kab(&sandbox, &["publish", run, "alone"], 0);
+    }
+    assert_eq!(read_json(&sandbox, "../alone/published.json")["runs"].as_array().unwrap().len(), 2);
+    assert!(
+        sandbox.read("../alone/README.md").contains("| – | – | problem |"),
+        "in the column of PostgreSQL"
+    );
+    assert!(sandbox.read("../alone/index.html").contains("quickstart/report.html"));
+    assert!(sandbox.read("../alone/second-round-fails/report.md").contains("in 1 of 3 rounds"));
+    assert!(
+        kab(&sandbox, &["publish", "run", "run/round-1", "alone"], 2).contains("two of these runs")
+    );
+    assert!(kab(&sandbox, &["publish", &other, "pages"], 2).contains("has no run named"));
+}
+
+#[test]
+fn the_stored_scenario_can_be_run_without_a_warning_about_its_name() {
+    let sandbox = stored();
+    fs::write(sandbox.path().join("other.yaml"), sandbox.read("scenario.yaml")).unwrap();
+    let warns = |file| kab(&sandbox, &["run", file, "--dry-run"], 0).contains("but its file");
+    assert_eq!(["run/scenario.yaml", "other.yaml"].map(warns), [false, true]);
 }

@@ -1,5 +1,6 @@
 //! The main numbers of a repeated run: each round's value in each setup, and the ratios between the systems.
 
+use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::CellRecord;
 use kab_scenario::model::{Claim, System};
 use kab_verdict::axes::sentence;
@@ -9,8 +10,16 @@ use kab_verdict::{CellMeasurements, Evaluation};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::ordered;
 use crate::page::main_measurement;
 use crate::picture::{finding_in, row_value};
+
+/// What is combined of each load.
+const OF_LOADS: [(&str, &str); 3] = [
+    ("rate.achieved", "request rate"),
+    ("response.p50", "median response time"),
+    ("response.p99", "p99 response time"),
+];
 
 /// One measurement of a repeated run.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -51,7 +60,7 @@ pub struct CellRatio {
 }
 
 /// Returns the headline number and the numbers in the scenario's table of steps. If it has neither, each claim provides one.
-/// A single run has none.
+/// The rate and the response times of each load follow. A single run has none.
 pub fn numbers(evaluation: &Evaluation) -> Vec<RepeatedNumber> {
     if evaluation.rounds.is_empty() {
         return Vec::new();
@@ -74,6 +83,23 @@ pub fn numbers(evaluation: &Evaluation) -> Vec<RepeatedNumber> {
     if numbers.is_empty() {
         let claims = evaluation.claims.iter().filter(|claim| !claim.control);
         numbers.extend(claims.filter_map(|claim| of_claim(evaluation, claim)));
+    }
+    let mut of_loads = of_loads(evaluation);
+    of_loads.retain(|of_load| numbers.iter().all(|number| number.cells != of_load.cells));
+    numbers.extend(of_loads);
+    numbers
+}
+
+fn of_loads(evaluation: &Evaluation) -> Vec<RepeatedNumber> {
+    let steps = evaluation.cells.iter().flat_map(|cell| &cell.steps);
+    let loads = steps.filter(|step| step.verb == StepVerb::Load).map(|step| step.name.as_str());
+    let mut numbers = Vec::new();
+    for load in ordered::unique(loads) {
+        for (name, what) in OF_LOADS {
+            let path = format!("{load}.{name}");
+            let what = format!("step {load}, {what}");
+            numbers.extend(read(evaluation, &what, |_, measured| Number::at(&path, measured)));
+        }
     }
     numbers
 }

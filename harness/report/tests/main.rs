@@ -3,6 +3,7 @@
 // clippy's exemptions for tests do not cover their helper functions.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr)]
 
+mod baseline;
 mod changes;
 mod charts;
 mod compatibility;

@@ -18,12 +18,12 @@ fn ratio(above: &Number, below: &Number) -> Option<String> {
 
 #[test]
 fn the_median_comes_with_its_range_and_says_if_a_round_is_missing() {
-    assert_eq!(repeated(&[900.0, 10.0, 20.0]).with_range(), "20 (10 to 900 in 3 runs)");
-    assert_eq!(repeated(&[3.0, 3.0]).with_range(), "3 (the same in 2 runs)");
+    assert_eq!(repeated(&[900.0, 10.0, 20.0]).with_range(), "20 (10 to 900 in 3 rounds)");
+    assert_eq!(repeated(&[3.0, 3.0]).with_range(), "3 (the same in 2 rounds)");
     let partial = Number::median(vec![Some(count(5.0)), None, Some(count(2.0))]).unwrap();
-    assert_eq!(partial.with_range(), "between 2 and 5 (2 to 5 in 2 of 3 runs)");
+    assert_eq!(partial.with_range(), "between 2 and 5 (2 to 5 in 2 of 3 rounds)");
     assert_eq!(partial.value, Some(3.5));
-    assert!(with_extremes(&partial).ends_with("(2 to 5, measured in 2 of 3 runs)"));
+    assert!(with_extremes(&partial).ends_with("(2 to 5, measured in 2 of 3 rounds)"));
     assert_eq!(Number::median(vec![None, None]), None);
 
     let none_lost =
@@ -31,7 +31,7 @@ fn the_median_comes_with_its_range_and_says_if_a_round_is_missing() {
     let none_lost = Number::median(none_lost.into()).unwrap();
     assert_eq!(
         [with_extremes(&none_lost), none_lost.with_range()],
-        ["0 of 396", "0 of 396 (the same in 3 runs)"]
+        ["0 of 396", "0 of 396 (the same in 3 rounds)"]
     );
 
     let times =

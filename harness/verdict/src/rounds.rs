@@ -23,8 +23,9 @@ pub fn combine(rounds: Vec<Option<Evaluation>>, scenario: &Scenario) -> Option<E
     let mut spec = scenario.spec.clone();
     apply_problem_defaults(&mut spec);
     let mut combined = typical_round(&rounds, &spec)?.clone();
+    let shown = combined.record.round.map_or(1, |round| round.number);
     for verdict in &mut combined.record.verdicts {
-        *verdict = worst(verdict, &rounds, &spec);
+        *verdict = worst(verdict, shown, &rounds, &spec);
     }
     for cell in &mut combined.cells {
         let valid = rounds.iter().map(|round| valid_cell(round.as_ref()?, &cell.cell).cloned());
@@ -110,28 +111,42 @@ fn main_result(round: &Evaluation, spec: &Spec) -> Option<f64> {
 }
 
 /// Returns the worst verdict on the claim and cell of `typical`: a problem, or else an unexpected one, or else an undecided one.
-fn worst(typical: &VerdictRecord, rounds: &[Option<Evaluation>], spec: &Spec) -> VerdictRecord {
+/// Among equal ones, that of the round `shown` wins, because the report has its details.
+fn worst(
+    typical: &VerdictRecord,
+    shown: u32,
+    rounds: &[Option<Evaluation>],
+    spec: &Spec,
+) -> VerdictRecord {
     let found: Vec<_> = rounds.iter().map(|round| counterpart(typical, round.as_ref())).collect();
     let numbered =
         found.iter().zip(1_u32..).filter_map(|(verdict, number)| Some((verdict.as_ref()?, number)));
-    let worst = numbered.min_by_key(|(verdict, _)| {
+    let worst = numbered.min_by_key(|(verdict, number)| {
         let tone = tone(verdict, spec);
-        (
-            tone != Tone::Bad,
-            !is_unexpected(verdict),
-            tone.rank(verdict.verdict),
-            *verdict != typical,
-        )
+        (tone != Tone::Bad, !is_unexpected(verdict), tone.rank(verdict.verdict), *number != shown)
     });
     let Some((worst, number)) = worst else { return typical.clone() };
-    let rounds: Vec<_> = found.iter().map(|verdict| Some(verdict.as_ref()?.verdict)).collect();
-    let introduction = format!("{}. Round {number}:", tallies(&rounds));
+    let reached = |(verdict, round): (&Option<VerdictRecord>, &Option<Evaluation>)| {
+        let verdict = verdict.as_ref()?.verdict;
+        (verdict != Verdict::Inconclusive || has_ended(round.as_ref()?)).then_some(verdict)
+    };
+    let rounds: Vec<_> = found.iter().zip(rounds).map(reached).collect();
+    let introduction = if rounds.contains(&Some(worst.verdict)) {
+        format!("{}. Round {number}:", sentence(&tallies(&rounds)))
+    } else {
+        format!("Round {number} has not finished.")
+    };
     VerdictRecord {
         reason: format!("{introduction} {}", worst.reason),
         summary: worst.summary.as_ref().map(|summary| format!("{introduction} {summary}")),
         rounds,
         ..worst.clone()
     }
+}
+
+/// Returns true if the round is complete, or has failed.
+pub const fn has_ended(round: &Evaluation) -> bool {
+    !matches!(round.record.state, RunState::Running | RunState::Interrupted)
 }
 
 /// A round that stopped before the cell leaves the claim undecided. A complete round without it did not need it.
@@ -156,12 +171,18 @@ fn counterpart(verdict: &VerdictRecord, round: Option<&Evaluation>) -> Option<Ve
     })
 }
 
-/// Returns a text such as `Confirmed in 2 of 3 runs, refuted in 1 of 3 runs`.
+/// Returns a text such as `confirmed in 2 of 3 rounds, refuted in 1 of 3 rounds`.
 pub fn tallies(rounds: &[Option<Verdict>]) -> String {
     let tally = |verdict: Verdict| {
         let count = rounds.iter().filter(|round| **round == Some(verdict)).count();
-        (count > 0).then(|| format!("{verdict} {}", Tally { count, of: rounds.len() }))
+        (count > 0)
+            .then(|| format!("{verdict} {}", Tally { count, of: rounds.iter().flatten().count() }))
     };
     let verdicts = [Verdict::Confirmed, Verdict::Refuted, Verdict::Inconclusive];
-    sentence(&verdicts.into_iter().filter_map(tally).collect::<Vec<_>>().join(", "))
+    verdicts.into_iter().filter_map(tally).collect::<Vec<_>>().join(", ")
+}
+
+/// Returns the [`tallies`], or only the `verdict` if no round gave it, as in a single run.
+pub fn with_tallies(verdict: Verdict, rounds: &[Option<Verdict>]) -> String {
+    if rounds.contains(&Some(verdict)) { tallies(rounds) } else { verdict.to_string() }
 }

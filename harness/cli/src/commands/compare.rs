@@ -119,7 +119,7 @@ fn results(name: &str, path: &Path) -> Result<Option<RunResults>, Failure> {
     Ok(Some(RunResults::new(name, folder, record, cells)))
 }
 
-/// Compares the worst verdicts and the medians. One side may be a single run.
+/// Compares the verdicts and the numbers of all rounds. One side may be a single run.
 fn compare_rounds(a: &Path, b: &Path) -> Result<Compared, Failure> {
     let name = scenario_name(a)?;
     let read = |path: &Path| {
@@ -135,7 +135,7 @@ fn compare_rounds(a: &Path, b: &Path) -> Result<Compared, Failure> {
         };
         let label = match run.record.rounds.len() {
             0 => run.record.run.clone(),
-            rounds => format!("{path} (the worst verdicts and the medians of {rounds} runs)"),
+            rounds => format!("{path} (the verdicts and the medians of {rounds} rounds)"),
         };
         Ok((label, vec![run]))
     };

@@ -11,6 +11,7 @@ use kab_evidence::folder::{FolderError, RunFolder};
 use kab_evidence::record::{Commit, RunRecord, RunState};
 use kab_lab::state::Labs;
 use kab_report::Rendered;
+use kab_report::output::terminal::round_line;
 use kab_runner::{PendingCleanup, Reopened, Request, RunError, SharedCluster};
 use kab_scenario::load::credentials::lacks_credentials;
 use kab_scenario::{Loaded, Plan};
@@ -191,7 +192,7 @@ pub fn execute(
 }
 
 /// Writes the report and prints the run folder, even if the run failed or was interrupted. A run of a suite that is
-/// `briefly` shown prints all verdicts only if something was unexpected.
+/// `briefly` shown prints all verdicts only if something was unexpected, and a round prints one line.
 fn finish(
     request: &Request,
     outcome: Result<RunState, RunError>,
@@ -208,6 +209,9 @@ fn finish(
         // A run that failed before its first step has no verdicts worth printing.
         let began = rendered.evaluation.record.cells.iter().any(|cell| !cell.steps.is_empty());
         let exit = match briefly.zip(rendered.brief.as_ref()) {
+            _ if briefly.is_some() && rendered.evaluation.record.round.is_some() => {
+                print_round(&rendered)
+            }
             Some((run, brief)) => {
                 anstream::eprint!("\n{}", brief.text(&run.position(), Mono::now().since(start)));
                 Exit::AsExpected
@@ -256,6 +260,14 @@ pub fn print_summary(rendered: &Rendered) -> Exit {
         anstream::eprintln!("\n{}", rendered.side_by_side);
     }
     anstream::eprintln!("report: {}", rendered.html.display());
+    exit_of(&rendered.evaluation.record)
+}
+
+/// Like [`print_summary`], for one round of a repeated run.
+pub fn print_round(rendered: &Rendered) -> Exit {
+    if let Some(line) = round_line(&rendered.evaluation) {
+        anstream::eprintln!("{line}");
+    }
     exit_of(&rendered.evaluation.record)
 }
 

@@ -16,13 +16,14 @@ use kab_scenario::model::Provider;
 use kab_scenario::{Loaded, Plan};
 
 use super::one_run::{
-    InSuite, Reuse, announce, execute, exit_of, failed_before_steps, print_summary, record_exit,
-    request, resume_run, write_reports,
+    InSuite, Reuse, announce, execute, exit_of, failed_before_steps, print_round, print_summary,
+    record_exit, request, resume_run, write_reports,
 };
 use super::operator_args::with_operator_credentials;
 use super::print;
 use crate::args::{AssetArgs, Resume, Run};
 use crate::exit::{Exit, Failure, OrExit};
+use crate::progress::is_verbose;
 
 /// Rejects several rounds on a kept cluster, and warns where kab cannot start a cluster at all.
 pub fn check_cluster(name: &str, plan: &Plan, args: &Run) -> Result<(), Failure> {
@@ -70,7 +71,7 @@ pub fn report(path: &Path) -> Result<Exit, Failure> {
     let folder = RoundsFolder::open(path).or_exit(Exit::Usage)?;
     let mut exits = Vec::new();
     for (_, round) in past::started(&folder.entry.name, path).or_exit(Exit::Usage)? {
-        exits.push(exit_of(&write_reports(&round)?.evaluation.record));
+        exits.push(print_round(&write_reports(&round)?));
     }
     finish(&folder, &exits)
 }
@@ -154,7 +155,9 @@ fn render(folder: &RoundsFolder) -> Result<Option<Rendered>, Failure> {
 fn finish(folder: &RoundsFolder, exits: &[Exit]) -> Result<Exit, Failure> {
     let count = folder.rounds().count();
     let path = folder.path().display().to_string();
-    anstream::eprintln!("\n== all {count} rounds of {}", folder.entry.name);
+    if is_verbose() {
+        anstream::eprintln!("\n== all rounds of {}", folder.entry.name);
+    }
     if let Some(rendered) = render(folder)? {
         print_summary(&rendered);
     } else {

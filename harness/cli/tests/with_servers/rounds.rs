@@ -48,8 +48,11 @@ fn a_killed_run_resumes_and_reports_the_one_round_that_failed() {
     let terminal = assert_exit(&resumed, 1);
     assert_eq!(String::from_utf8_lossy(&resumed.stdout).lines().last(), Some(out.as_str()));
     assert_eq!(sandbox.read("round-1/record.json"), first);
+    let lines: Vec<_> = terminal.lines().filter(|line| line.starts_with("Round ")).collect();
+    assert_eq!(lines, ["Round 2 of 3: Problem found (resumed)", "Round 3 of 3: No problem found"]);
+    assert_eq!(terminal.matches("The list works").count(), 1, "{terminal}");
     for text in [terminal, sandbox.read("report.html"), sandbox.read("report.md")] {
-        assert!(text.contains("problem in 1 of 3 runs"), "{text}");
+        assert!(text.contains("problem in 1 of 3 rounds"), "{text}");
     }
     let record = &read_json(&sandbox, "report.json")["record"];
     assert_eq!(record["verdicts"][1]["rounds"], json!(["confirmed", "refuted", "confirmed"]));
@@ -77,8 +80,8 @@ fn rounds_of_a_member_that_disagree_are_not_green_but_need_an_expect_to_fail_the
     let ended = sandbox.run(&[&suite], &["steps.pause.wait.atMost=1ms"]).wait();
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
     let matrix = read_json(&sandbox, "matrix.json");
-    assert_eq!(matrix["parts"][0]["rows"][0]["tone"], "neutral");
-    assert!(sandbox.read("index.html").contains("The rounds disagree"));
+    assert_eq!(matrix["parts"][0]["rows"][0]["tone"], "bad");
+    assert!(sandbox.read("index.html").contains("in 1 of 2 rounds"));
 
     let out = sandbox.out().display().to_string();
     let pages = sandbox.path().join("pages").display().to_string();

@@ -115,7 +115,7 @@ impl Status {
     }
 }
 
-/// Adds to the `words` of a verdict in how many rounds it held: `problem in 2 of 3 runs`.
+/// Adds to the `words` of a verdict in how many rounds it held: `problem in 2 of 3 rounds`.
 pub(crate) fn with_tally(words: &str, varies: Option<Tally>) -> String {
     varies.map_or_else(|| words.to_owned(), |tally| format!("{words} {tally}"))
 }

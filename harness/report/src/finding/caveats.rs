@@ -53,9 +53,16 @@ pub fn certainty(risk: &Risk, record: &RunRecord) -> Vec<String> {
     sentences.push(match record.rounds.len() {
         0 => "Measured once.".to_owned(),
         rounds if risk.rounds_disagree => {
-            format!("Some verdicts differ between the {rounds} runs.")
+            format!("Some verdicts differ between the {rounds} rounds.")
         }
-        rounds => format!("All {rounds} runs gave the same verdicts."),
+        _ if record
+            .verdicts
+            .iter()
+            .any(|verdict| !verdict.rounds.contains(&Some(verdict.verdict))) =>
+        {
+            "The result is incomplete, because a round stopped early.".to_owned()
+        }
+        rounds => format!("All {rounds} rounds gave the same verdicts."),
     });
     sentences
 }

@@ -147,6 +147,9 @@ impl Finding {
                 RunOutcome::AsExpected if risk.rounds_disagree => {
                     (Status::DISAGREEMENT, "The rounds disagree on another verdict")
                 }
+                RunOutcome::AsExpected if risk.baseline_has_problem => {
+                    (own, "No problem found on Kubernetes")
+                }
                 RunOutcome::AsExpected => (own, "No problem found"),
                 RunOutcome::Unexpected => {
                     (Status::UNEXPECTED, "A claim did not come out as expected")
@@ -158,7 +161,10 @@ impl Finding {
             (Tone::Neutral, Verdict::Inconclusive) => (own, "Not decided"),
         };
         Some(Self {
-            title: title(risk, lead),
+            title: match &risk.unexpected {
+                Some(unexpected) if status == Status::UNEXPECTED => prose(unexpected),
+                _ => title(risk, lead),
+            },
             status,
             verdict: labels::with_tally(verdict, lead.varies),
             outcome,

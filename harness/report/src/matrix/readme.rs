@@ -165,7 +165,12 @@ fn finding(row: &Row) -> String {
         Some(experiment) => {
             [problem_cell(experiment), remedy_cell(experiment), baseline_cell(experiment)]
         }
-        None => [number.map_or("problem", |number| &number.text), "–", "–"].map(escape),
+        None => {
+            let found = number.map_or("problem", |number| &number.text);
+            let is_baseline_alone =
+                matches!(&row.cells[..], [only] if only.system == "conventional");
+            if is_baseline_alone { ["–", "–", found] } else { [found, "–", "–"] }.map(escape)
+        }
     };
     format!(
         "| [**{}**]({}/report.md){} | {} | {problem} | {remedy} | {baseline} |\n",

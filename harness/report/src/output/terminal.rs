@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use kab_evidence::record::{RunRecord, RunState, Verdict, VerdictRecord};
 use kab_scenario::model::{Claim, PROBLEM_ARM};
-use kab_verdict::RunOutcome;
 use kab_verdict::number::Number;
 use kab_verdict::tone::Tone;
+use kab_verdict::{Evaluation, RunOutcome};
 
 use crate::display::labels::Status;
 use crate::display::numbers::rough;
@@ -18,7 +18,8 @@ use crate::display::table::Table;
 use crate::finding::Finding;
 use crate::finding::arms::NOT_RUN;
 use crate::matrix::{self, Matrix};
-use crate::page::{Card, HistorySection, Page};
+use crate::ordered;
+use crate::page::{Card, HistorySection, Page, RoundsSection, round_result};
 
 /// Renders the finding, followed by the result of each claim and each history.
 pub fn verdicts(page: &Page) -> String {
@@ -37,13 +38,24 @@ pub fn verdicts(page: &Page) -> String {
             let sentence = plain_text(&only.sentence);
             title.as_ref().is_some_and(|title| sentence.starts_with(title))
         }
+        // The medians of a repeated run replace the values of one round.
+        [only]
+            if page.rounds.is_some()
+                && only.status.tone == Tone::Good
+                && card.surprises.is_empty() =>
+        {
+            let sentence = plain_text(&only.sentence);
+            title
+                .as_ref()
+                .is_some_and(|title| title.trim_end_matches('.') == sentence.trim_end_matches('.'))
+        }
         _ => false,
     };
     page.finding.iter().filter(|_| !has_bugs).for_each(|found| summary(found, &mut lines));
     validity_problems(page, &mut lines);
     let cards: Vec<_> =
         page.claims.iter().chain(&page.controls).filter(|card| !is_repeated(card)).collect();
-    lines.extend((!has_bugs || !cards.is_empty()).then(String::new));
+    lines.extend((!cards.is_empty()).then(String::new));
     cards.iter().for_each(|card| claim(card, &mut lines));
     operator_bugs(page, &mut lines);
     page.histories.iter().for_each(|section| history(section, &mut lines));
@@ -51,6 +63,12 @@ pub fn verdicts(page: &Page) -> String {
         lines.push(format!("\n{}\n  {}", HistorySection::REPEAT, sanitize(&page.command)));
     }
     lines.join("\n") + "\n"
+}
+
+/// Renders one round of a repeated run as one line. Returns `None` for any other run.
+pub fn round_line(evaluation: &Evaluation) -> Option<String> {
+    let round = evaluation.record.round?;
+    Some(format!("Round {} of {}: {}", round.number, round.of, sanitize(&round_result(evaluation))))
 }
 
 /// The result of a run in a few lines, for a suite.
@@ -256,17 +274,35 @@ fn plain_text(fragments: &[Fragment]) -> String {
 }
 
 /// Renders the comparison of systems and the cost tables. Empty if the page has neither. A repeated run shows its
-/// rounds instead.
+/// medians instead.
 pub fn side_by_side(page: &Page) -> String {
     let captioned = |table: &Table| format!("{}\n\n{}", sanitize(&table.caption), aligned(table));
     if let Some(rounds) = &page.rounds {
-        let tables = rounds.values.iter().chain(&rounds.ratios).chain(&rounds.results);
-        return tables.map(captioned).collect::<Vec<_>>().join("\n");
+        return medians(rounds);
     }
     let sections = page.systems.iter();
     let tables =
         sections.map(|item| format!("{}\n\n{}", sanitize(&item.title), aligned(&item.numbers)));
     tables.chain(page.costs.iter().map(captioned)).collect::<Vec<_>>().join("\n")
+}
+
+fn medians(rounds: &RoundsSection) -> String {
+    let setups = rounds.medians.iter().flat_map(|(_, setups)| setups);
+    let has_one_setup = ordered::unique(setups.map(|(setup, _)| setup)).len() == 1;
+    let mut lines = Vec::new();
+    for (what, setups) in &rounds.medians {
+        if has_one_setup {
+            lines.extend(setups.iter().map(|(_, median)| format!("  {what}: {median}")));
+            continue;
+        }
+        let width = setups.iter().map(|(_, median)| median.chars().count()).max().unwrap_or(0);
+        lines.push(format!("  {what}:"));
+        lines.extend(setups.iter().map(|(setup, median)| format!("    {median:width$}  {setup}")));
+    }
+    if !lines.is_empty() {
+        lines.insert(0, "Medians of the rounds (lowest to highest)".to_owned());
+    }
+    lines.iter().map(|line| sanitize(line) + "\n").collect()
 }
 
 /// Renders `table` with aligned columns. A cell may span several lines.

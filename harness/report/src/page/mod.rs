@@ -35,7 +35,7 @@ pub use consistency::{Example, HistorySection};
 pub use events::EventRow;
 pub use load::LoadSection;
 pub use operator_bugs::OperatorBugs;
-pub use rounds::RoundsSection;
+pub use rounds::{RoundsSection, round_result};
 pub use search::SearchSection;
 pub use servers::ServerSection;
 pub use systems::SystemsSection;

@@ -1,7 +1,7 @@
 //! The section of a repeated run: how each round ended, which verdicts vary, and the numbers of all rounds.
 
-use kab_evidence::record::{RoundOutcome, RunRecord, RunState};
-use kab_verdict::rounds::tallies;
+use kab_evidence::record::{RunRecord, RunState};
+use kab_verdict::rounds::{has_ended, tallies};
 use kab_verdict::{Evaluation, RunOutcome};
 
 use super::{Figure, OperatorBugs};
@@ -20,6 +20,8 @@ pub(super) const FILE: &str = "rounds.svg";
 pub struct RoundsSection {
     /// The rounds and, if there are any, the verdicts that vary.
     pub results: Vec<Table>,
+    /// Each measurement, with the name of each setup and its median there.
+    pub medians: Vec<(String, Vec<(String, String)>)>,
     pub chart: Option<Figure>,
     /// The values behind the chart: a table for each measurement.
     pub values: Vec<Table>,
@@ -38,6 +40,10 @@ impl RoundsSection {
         results.retain(|table| !table.rows.is_empty());
         Some(Self {
             results,
+            medians: numbers
+                .iter()
+                .map(|number| (number.what.clone(), medians(evaluation, number)))
+                .collect(),
             chart: chart(evaluation, &numbers),
             values: numbers.iter().map(|number| values(evaluation, number)).collect(),
             ratios: ratios(evaluation, &numbers),
@@ -49,10 +55,13 @@ impl RoundsSection {
 pub(super) fn reservations(evaluation: &Evaluation) -> Vec<String> {
     let count = evaluation.rounds.len();
     let typical = evaluation.record.round.map_or(1, |round| round.number);
-    let mut lines = vec![format!(
-        "This report combines {count} runs. It gives the worst of their verdicts and the median of their numbers. \
-         The details are those of round {typical}."
-    )];
+    let ended = evaluation.rounds.iter().flatten().filter(|round| has_ended(round)).count();
+    let extent = if ended == count {
+        format!("This report combines {count} rounds, with their worst verdicts and their medians.")
+    } else {
+        format!("{ended} of {count} rounds finished.")
+    };
+    let mut lines = vec![format!("{extent} The details are those of round {typical}.")];
     let mut found = Vec::new();
     for (round, number) in evaluation.rounds.iter().zip(1..) {
         let Some(round) = round else {
@@ -112,13 +121,11 @@ fn setup(evaluation: &Evaluation, id: &str) -> String {
 
 fn endings(evaluation: &Evaluation) -> Table {
     let mut table = Table::new("Rounds", &["", "result", "first system", "commit of kab"]);
-    for ((round, outcome), number) in
-        evaluation.rounds.iter().zip(&evaluation.record.rounds).zip(1..)
-    {
+    for (round, number) in evaluation.rounds.iter().zip(1..) {
         let record = round.as_ref().map(|round| &round.record);
         let first = record.and_then(|record| record.cells.first());
         let cells = vec![
-            round.as_ref().map_or_else(|| "No report".to_owned(), |round| result(round, *outcome)),
+            round.as_ref().map_or_else(|| "No report".to_owned(), round_result),
             or_no_data(first.map(|cell| labels::system(&cell.system))),
             or_no_data(record.and_then(|record| record.kab_commit.as_ref())),
         ];
@@ -127,12 +134,14 @@ fn endings(evaluation: &Evaluation) -> Table {
     table
 }
 
-fn result(round: &Evaluation, outcome: RoundOutcome) -> String {
+/// Says in a few words how one round ended.
+pub fn round_result(round: &Evaluation) -> String {
     let risk = round.risk.as_ref();
     let finding =
         risk.and_then(|risk| Finding::of(risk, &round.thresholds, RunOutcome::of(&round.record)));
-    let verdict = match (outcome, finding) {
-        (RoundOutcome::Failed, _) => "Failed".to_owned(),
+    let verdict = match (&round.record.state, finding) {
+        (RunState::Failed { .. }, _) => "Failed".to_owned(),
+        _ if !has_ended(round) => "Stopped early".to_owned(),
         (_, Some(finding)) => finding.verdict,
         (_, None) => "No claim was evaluated".to_owned(),
     };
@@ -141,7 +150,7 @@ fn result(round: &Evaluation, outcome: RoundOutcome) -> String {
         RunState::Failed { .. } => "resumed after a failure".to_owned(),
         _ => "resumed".to_owned(),
     }));
-    if details.is_empty() { verdict } else { format!("{verdict}\n{}", details.join(", ")) }
+    if details.is_empty() { verdict } else { format!("{verdict} ({})", details.join(", ")) }
 }
 
 fn varying_verdicts(evaluation: &Evaluation) -> Table {
@@ -150,6 +159,14 @@ fn varying_verdicts(evaluation: &Evaluation) -> Table {
         table.row(&verdict.claim, vec![setup(evaluation, &verdict.cell), tallies(&verdict.rounds)]);
     }
     table
+}
+
+fn medians(evaluation: &Evaluation, repeated: &RepeatedNumber) -> Vec<(String, String)> {
+    repeated
+        .cells
+        .iter()
+        .map(|found| (setup(evaluation, &found.cell), with_extremes(&found.number)))
+        .collect()
 }
 
 fn chart(evaluation: &Evaluation, numbers: &[RepeatedNumber]) -> Option<Figure> {

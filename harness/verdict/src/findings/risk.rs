@@ -62,12 +62,18 @@ pub struct Risk {
     /// Whom it concerns.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub affects: Option<Affects>,
-    /// A problem on Kubernetes that another claim found, if the risk itself did not occur.
+    /// A problem that another claim found, if the risk itself did not occur. One of PostgreSQL counts only if it ran alone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub also: Option<String>,
     /// Results of that other claim, by system.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub also_systems: BTreeMap<String, SystemFinding>,
+    /// Whether any claim found a problem with PostgreSQL and NATS.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub baseline_has_problem: bool,
+    /// What the first verdict that differs from its `expect` found.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unexpected: Option<String>,
     /// Results without a remedy, by system.
     pub systems: BTreeMap<String, SystemFinding>,
     /// What the headline number is.
@@ -209,6 +215,10 @@ pub(crate) fn risk(spec: &Spec, record: &RunRecord, measured: &[CellMeasurements
     Risk {
         also: also.map(|(claim, found)| truth(&claim.statement, claim.otherwise.as_deref(), found)),
         also_systems: also.map(|(claim, _)| other.systems(|_| Some(claim))).unwrap_or_default(),
+        baseline_has_problem: run
+            .first_problem(|system| system == "conventional", Tone::of)
+            .is_some(),
+        unexpected: run.unexpected(),
         id: spec.risk.clone(),
         title: None,
         question: spec.question.clone(),
@@ -256,23 +266,37 @@ impl<'a> EvaluatedRun<'a> {
         self.record.verdicts.iter().filter(move |of| remedied.iter().all(|cell| cell.id != of.cell))
     }
 
-    /// Returns the first problem on Kubernetes that any claim found, unless the risk itself
-    /// occurred.
+    /// Returns the first problem that any claim found, unless the risk itself occurred. Beside Kubernetes,
+    /// PostgreSQL is only the baseline.
     fn other_problem(
         &self,
         systems: &BTreeMap<String, SystemFinding>,
         tone: fn(&Claim, Verdict) -> Tone,
     ) -> Option<(&'a Claim, Verdict)> {
-        let risk_occurred =
-            systems.iter().filter(|(id, _)| *id != "conventional").any(|(id, of)| {
-                self.claim_about(id).is_some_and(|claim| tone(claim, of.verdict) == Tone::Bad)
-            });
-        self.unremedied().filter(|of| !risk_occurred && of.system != "conventional").find_map(
-            |of| {
-                let claim = self.spec.claims.iter().find(|claim| claim.id == of.claim)?;
-                (tone(claim, of.verdict) == Tone::Bad).then_some((claim, of.verdict))
-            },
-        )
+        let is_subject = |system: &str| system != "conventional" || systems.len() == 1;
+        let risk_occurred = systems.iter().filter(|(id, _)| is_subject(id)).any(|(id, of)| {
+            self.claim_about(id).is_some_and(|claim| tone(claim, of.verdict) == Tone::Bad)
+        });
+        if risk_occurred { None } else { self.first_problem(is_subject, tone) }
+    }
+
+    fn first_problem(
+        &self,
+        in_system: impl Fn(&str) -> bool,
+        tone: fn(&Claim, Verdict) -> Tone,
+    ) -> Option<(&'a Claim, Verdict)> {
+        self.unremedied().filter(|found| in_system(&found.system)).find_map(|found| {
+            let claim = self.spec.claims.iter().find(|claim| claim.id == found.claim)?;
+            (tone(claim, found.verdict) == Tone::Bad).then_some((claim, found.verdict))
+        })
+    }
+
+    fn unexpected(&self) -> Option<String> {
+        let mut verdicts = self.record.verdicts.iter();
+        let found = verdicts
+            .find(|found| found.verdict != Verdict::Inconclusive && !found.as_expected())?;
+        let claim = self.spec.claims.iter().find(|claim| claim.id == found.claim)?;
+        Some(truth(&claim.statement, claim.otherwise.as_deref(), found.verdict))
     }
 
     /// The verdict on `claim` in each cell [default: the first claim about the cell's arm].

@@ -451,7 +451,7 @@ pub struct VerdictRecord {
     /// The result of the evaluation.
     pub verdict: Verdict,
     /// In the report of a repeated run, the verdict of each round, or null if the round did not need this claim in
-    /// this cell. `verdict` is then the worst of them.
+    /// this cell, or has not got that far. `verdict` is then the worst of them, and inconclusive at best until all have run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub rounds: Vec<Option<Verdict>>,
     /// The reason for the verdict, with the expression and the measured values.
@@ -481,7 +481,8 @@ impl VerdictRecord {
     pub fn varies(&self) -> Option<Tally> {
         let verdicts = || self.rounds.iter().flatten();
         let count = verdicts().filter(|verdict| **verdict == self.verdict).count();
-        (count < verdicts().count()).then_some(Tally { count, of: self.rounds.len() })
+        let of = verdicts().count();
+        (0 < count && count < of).then_some(Tally { count, of })
     }
 
     /// Returns the shortest form of the reason.

@@ -35,12 +35,12 @@ pub enum RoundOutcome {
 pub struct Tally {
     /// The rounds with this verdict.
     pub count: usize,
-    /// The number of planned rounds.
+    /// The rounds with any verdict.
     pub of: usize,
 }
 
 impl fmt::Display for Tally {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "in {} of {} runs", self.count, self.of)
+        write!(f, "in {} of {} rounds", self.count, self.of)
     }
 }

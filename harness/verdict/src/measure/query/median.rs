@@ -25,15 +25,15 @@ impl Number {
         }
         let middle = between(sorted[(sorted.len() - 1) / 2], sorted[sorted.len() / 2]);
         let runs = match sorted.len() == rounds.len() {
-            true => format!("{} runs", rounds.len()),
-            false => format!("{} of {} runs", sorted.len(), rounds.len()),
+            true => format!("{} rounds", rounds.len()),
+            false => format!("{} of {} rounds", sorted.len(), rounds.len()),
         };
         let range = match [lowest, highest].map(|number| without_total(&number.text)) {
             _ if sorted.len() == 1 => format!("measured in {runs}"),
             [lowest, highest] if lowest == highest => format!("the same in {runs}"),
             [lowest, highest] => format!("{lowest} to {highest} in {runs}"),
         };
-        // Comparisons take the ends for a confidence interval, which the range of a few rounds is not.
+        // The range of a few rounds is no confidence interval.
         let intervals: Option<Vec<_>> = sorted.iter().map(|number| number.ends).collect();
         let ends = intervals.into_iter().flatten().reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)));
         Some(Self { range: Some(range), ends, samples: None, rounds, ..middle })

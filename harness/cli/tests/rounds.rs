@@ -242,6 +242,15 @@ fn the_first_line_names_what_a_later_claim_found_in_postgresql_alone() {
 }
 
 #[test]
+fn a_comparison_shows_the_tallies() {
+    let sandbox = stored();
+    for options in [&[][..], &["--all"]] {
+        let text = kab(&sandbox, &[&["compare", "run", "run/round-2"], options].concat(), 0);
+        assert!(text.contains("refuted in 1 of 3 rounds"), "{text}");
+    }
+}
+
+#[test]
 fn runs_can_be_published_without_a_suite() {
     let sandbox = stored();
     let other = format!("{STORED}/../version-2/quickstart");

@@ -18,6 +18,7 @@
 //! | [`bound`] | one-sided bounds of a percentile, for claims that ask on which side of a limit it is |
 //! | [`difference`] | two runs: difference, ratio, and minimum detectable effect |
 //! | [`ratio`] | the ratio of two runs where many numbers are compared |
+//! | [`student`] | two groups of runs, by the spread of their values |
 //! | [`contention`] | unrelated to the rest: a model of write conflicts |
 //!
 //! # Method
@@ -46,6 +47,7 @@ pub mod difference;
 pub mod estimate;
 pub mod ratio;
 pub mod series;
+pub mod student;
 
 pub use bound::Bounds;
 pub use difference::Difference;

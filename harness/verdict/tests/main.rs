@@ -12,6 +12,7 @@ mod intervals;
 mod kinds;
 mod measure;
 mod resumed;
+mod rounds;
 mod saturation;
 mod server;
 mod steps;

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use kab_evidence::record::{Verdict, VerdictRecord};
 use kab_verdict::change::ComparedNumber;
 use kab_verdict::results::{RunResults, paired};
+use kab_verdict::rounds::with_tallies;
 
 use super::markdown::collapsed;
 use super::{Compared, cell_label};
@@ -141,7 +142,8 @@ fn all_verdicts(out: &mut String, pair: RunPair<'_>, heads: &str) -> std::fmt::R
         writeln!(out, "| claim | system | {heads} |\n|---|---|---|---|")?;
         pair.verdicts().try_for_each(|[a, b]| {
             let system = cell_label(&a.system, &a.cell);
-            table_row(out, &[&a.statement, &system, &a.verdict.to_string(), &b.verdict.to_string()])
+            let [in_a, in_b] = [a, b].map(|record| with_tallies(record.verdict, &record.rounds));
+            table_row(out, &[&a.statement, &system, &in_a, &in_b])
         })
     })
 }

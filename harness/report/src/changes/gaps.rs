@@ -18,6 +18,7 @@ const fn reason(gap: Gap) -> &'static str {
         Gap::OnlyInB => "only B has a value",
         Gap::UnfinishedSearch => "a search stopped before a rate failed",
         Gap::NoInterval => "no interval, so only a large change would count",
+        Gap::RoundsVary => "the medians differ, but the rounds vary too much to tell",
         Gap::CpuSpeed => "changed by as much as the speed of the CPU",
         Gap::AssumedDirection => {
             "kab guessed the better direction, because the scenario has no headline.better"

@@ -55,7 +55,8 @@ fn write(out: &mut String, compared: &Compared) -> std::fmt::Result {
         writeln!(
             out,
             "\nA verdict is worse if it was good and is bad. If it is or was inconclusive, or if chance \
-             decides it, it only changed.\n\nCompared: {}.",
+             decides it, it only changed. Another tally of rounds is worse if more than half of them \
+             went from good to bad.\n\nCompared: {}.",
             totals(changes)
         )
     })?;
@@ -151,7 +152,7 @@ type Row = [String; 6];
 pub(super) fn rows(changes: &Changes) -> Vec<Row> {
     let mut rows = Vec::new();
     for change in &changes.verdicts {
-        let [a, b] = [change.a, change.b].map(|verdict| verdict.to_string());
+        let [a, b] = change.texts();
         let place = (&change.run, &change.system, &change.cell);
         let sign = sign(change.trend, change.machine.as_deref());
         rows.push((change.trend, row(sign, place, escape(&change.statement), a, b)));
@@ -160,7 +161,8 @@ pub(super) fn rows(changes: &Changes) -> Vec<Row> {
     for change in &changes.numbers {
         let group = change.measurement.rsplit_once('.').map(|(group, _)| group);
         let key = (&change.run, &change.cell, group);
-        if change.b.samples.is_some() && seen.contains(&key) {
+        let one_run = change.b.rounds.iter().flatten().next().unwrap_or(&change.b);
+        if one_run.samples.is_some() && seen.contains(&key) {
             continue;
         }
         seen.push(key);
@@ -245,10 +247,8 @@ fn conditions(out: &mut String, changes: &Changes) -> std::fmt::Result {
 
 /// Describes a changed verdict in one line.
 pub(super) fn verdict(change: &VerdictChange) -> String {
-    format!(
-        "{} ({}): {} in A, {} in B. {}",
-        change.claim, change.cell, change.a, change.b, change.reason
-    )
+    let [a, b] = change.texts();
+    format!("{} ({}): {a} in A, {b} in B. {}", change.claim, change.cell, change.reason)
 }
 
 /// Describes a changed number in one line.

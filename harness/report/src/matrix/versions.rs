@@ -276,12 +276,13 @@ impl VersionChange {
 }
 
 fn verdict(change: &VerdictChange, (before, version): (&str, &str)) -> VersionChange {
+    let [from, to] = change.texts();
     VersionChange {
         run: change.run.clone(),
         system: cell_label(&change.system, &change.cell),
         what: change.statement.clone(),
-        from: change.a.to_string(),
-        to: change.b.to_string(),
+        from,
+        to,
         trend: change.trend,
         version: version.to_owned(),
         before: before.to_owned(),

@@ -8,7 +8,7 @@ use kab_scenario::model::Better;
 use super::control::{CPU_PER_REQUEST, Control, margin};
 use super::machine::{RunCell, Slowdown, cpu_slowdown, explanation, slowdowns};
 use super::noise::{NumberKind, RUN_VARIATION, Share, changed, differ_by_factor, large_factor};
-use super::{ComparedNumber, Gap, NotCompared, NumberChange, Trend};
+use super::{ComparedNumber, Gap, NotCompared, NumberChange, Trend, rounds};
 use crate::findings::results::RunResults;
 use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::measure::query::number::{Number, Unit, search_of, total_paths};
@@ -97,7 +97,7 @@ impl Candidate<'_> {
             return None;
         }
         let large = self.large_factor(a, b);
-        let has_changed = large.is_some() || changed(self.kind, &self.a, &self.b, all);
+        let has_changed = large.is_some() || self.differs_from(&self.a, all);
         let factor = large.or_else(|| self.factor_of_reading(a, b));
         self.slowdowns
             .retain(|slowdown| factor.is_none_or(|factor| slowdown.explains_factor(factor)));
@@ -139,15 +139,21 @@ impl Candidate<'_> {
     /// Returns what the comparison of this number cannot show.
     pub fn gap(&self, all: usize) -> Option<NotCompared> {
         let (a, b) = (self.a.value?, self.b.value?);
-        let has_changed =
-            self.large_factor(a, b).is_some() || changed(self.kind, &self.a, &self.b, all);
+        let has_changed = self.large_factor(a, b).is_some() || self.differs_from(&self.a, all);
         let lacks_interval =
             self.kind == NumberKind::WithoutInterval && !self.path.ends_with(".max");
+        let has_enough_rounds = rounds::are_enough(&self.path, &self.a, &self.b);
+        let medians_differ = if lacks_interval {
+            differ_by_factor(a, b, RUN_VARIATION)
+        } else {
+            self.is_time_of_rounds() && rounds::medians_differ(&self.a, &self.b, all)
+        };
         let gap = match has_changed {
             true if self.matches_cpu_speed(a, b) => Gap::CpuSpeed,
             true if self.better.is_none() => Gap::NoDirection,
             true if self.is_direction_assumed => Gap::AssumedDirection,
-            false if lacks_interval => Gap::NoInterval,
+            false if lacks_interval && !has_enough_rounds => Gap::NoInterval,
+            false if medians_differ => Gap::RoundsVary,
             _ => return None,
         };
         Some(NotCompared {
@@ -158,6 +164,20 @@ impl Candidate<'_> {
             measurement: self.path.clone(),
             gap,
         })
+    }
+
+    fn is_time_of_rounds(&self) -> bool {
+        matches!(self.kind, NumberKind::Sampled | NumberKind::WithoutInterval)
+            && !(self.a.rounds.is_empty() && self.b.rounds.is_empty())
+    }
+
+    /// Returns true if B differs from `earlier` by more than noise.
+    fn differs_from(&self, earlier: &Number, all: usize) -> bool {
+        if self.is_time_of_rounds() {
+            rounds::have_changed(&self.path, earlier, &self.b, all)
+        } else {
+            changed(self.kind, earlier, &self.b, all)
+        }
     }
 
     fn large_factor(&self, a: f64, b: f64) -> Option<f64> {
@@ -177,11 +197,7 @@ impl Candidate<'_> {
 
     /// Compares B with what it would be if it had changed by `ratio`, as the control did.
     fn is_worse_than_control(&self, ratio: f64, all: usize) -> bool {
-        let expected = Number {
-            value: self.a.value.map(|value| value * ratio),
-            ends: self.a.ends.map(|(low, high)| (low * ratio, high * ratio)),
-            ..Number::default()
-        };
+        let expected = scaled(&self.a, ratio);
         let is_worse = |(expected, b): (f64, f64)| {
             trend(self.better, expected, b) == Trend::Worse
                 && differ_by_factor(expected, b, margin(&self.path))
@@ -189,7 +205,16 @@ impl Candidate<'_> {
         let Some(values) = expected.value.zip(self.b.value) else { return false };
         is_worse(values)
             && (self.large_factor(values.0, values.1).is_some()
-                || changed(self.kind, &expected, &self.b, all))
+                || self.differs_from(&expected, all))
+    }
+}
+
+fn scaled(number: &Number, factor: f64) -> Number {
+    Number {
+        value: number.value.map(|value| value * factor),
+        ends: number.ends.map(|(low, high)| (low * factor, high * factor)),
+        rounds: number.rounds.iter().map(|round| Some(scaled(round.as_ref()?, factor))).collect(),
+        ..Number::default()
     }
 }
 
@@ -231,7 +256,7 @@ enum Role {
 /// Returns true if the search with the lower result found no rate that fails, so that its limit is unknown.
 fn is_unfinished_search(path: &str, a: &Number, b: &Number) -> bool {
     let lower = if a.value < b.value { a } else { b };
-    search_of(path).is_some() && a.value != b.value && lower.ends.is_none()
+    search_of(path).is_some() && a.value != b.value && lower.is_end_of_search
 }
 
 /// The same cell in both runs.
@@ -394,7 +419,7 @@ impl<'a> CellPair<'a> {
         } else if search_of(path).is_some() {
             // Its ends are two tested rates, and no confidence interval.
             NumberKind::Reading(None)
-        } else if a.ends.is_some() && b.ends.is_some() {
+        } else if rounds::has_interval(&a) && rounds::has_interval(&b) {
             NumberKind::Sampled
         } else if role == Role::Latency {
             NumberKind::WithoutInterval

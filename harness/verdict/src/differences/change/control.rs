@@ -44,8 +44,7 @@ impl<'a> Control<'a> {
         let [a, b] = self.numbers(path)?;
         let ratio = divided([&a, &b])?;
         if search_of(path).is_some() {
-            // Without an interval, the control has passed the highest rate of the search.
-            return a.ends.and(b.ends).map(|_| ratio);
+            return (!a.is_end_of_search && !b.is_end_of_search).then_some(ratio);
         }
         // A faster disk can hide a slower CPU from the control's latencies, so the higher ratio counts.
         let cpu = self.numbers(&format!("{}.{CPU_PER_REQUEST}", path.split('.').next()?));

@@ -171,20 +171,50 @@ pub(super) fn slowdowns(
     if is_other_machine(record_a, record_b) {
         found.push(Slowdown::OtherMachine);
     }
-    if let Some(a) = pressure_in(record_a, &cell_a.cell)
-        && let Some(b) = pressure_in(record_b, &cell_b.cell)
+    if let Some(a) = usual_pressure(record_a, cell_a)
+        && let Some(b) = usual_pressure(record_b, cell_b)
     {
         found.extend(other_work(a, b));
     }
     // If only one run used fsync, the difference comes from that setting and not from the disk.
     if record_a.conditions.fsync == record_b.conditions.fsync
-        && let Some(a) = seconds_per_sync(cell_a)
-        && let Some(b) = seconds_per_sync(cell_b)
+        && let Some(a) = seconds_per_sync(median_round(cell_a, seconds_per_sync))
+        && let Some(b) = seconds_per_sync(median_round(cell_b, seconds_per_sync))
     {
         found.extend(slower_disk(Pair { a, b }));
     }
-    found.extend(slower_cpu(&CpuUse::of(cell_a), &CpuUse::of(cell_b)));
+    let [a, b] = [cell_a, cell_b].map(|cell| CpuUse::of(median_round(cell, cpu_per_request)));
+    found.extend(slower_cpu(&a, &b));
     found
+}
+
+/// Returns the round with the median `quantity`, because one disturbed round explains no change of all rounds. A
+/// single run is its own median.
+fn median_round(
+    cell: &CellMeasurements,
+    quantity: fn(&CellMeasurements) -> Option<f64>,
+) -> &CellMeasurements {
+    let mut rounds: Vec<_> =
+        cell.rounds.iter().flatten().filter_map(|round| Some((quantity(round)?, round))).collect();
+    rounds.sort_by(|a, b| a.0.total_cmp(&b.0));
+    rounds.get(rounds.len() / 2).map_or(cell, |(_, round)| round)
+}
+
+fn usual_pressure<'a>(record: &'a RunRecord, cell: &'a CellMeasurements) -> Option<&'a Pressure> {
+    if cell.rounds.is_empty() {
+        return pressure_in(record, &cell.cell);
+    }
+    let severity = |round: &CellMeasurements| {
+        let pressure = round.pressure.as_ref()?;
+        Some((pressure.competing_cores() / MIN_BACKGROUND_CORES).max(pressure.steal / MIN_STEAL))
+    };
+    median_round(cell, severity).pressure.as_ref()
+}
+
+fn cpu_per_request(cell: &CellMeasurements) -> Option<f64> {
+    let used = CpuUse::of(cell);
+    (used.acknowledged > 0)
+        .then(|| used.seconds_by_process.values().sum::<f64>() / used.acknowledged as f64)
 }
 
 /// Another kernel release is the same machine.

@@ -7,6 +7,7 @@
 //! | `control` | the ratio to another matrix cell of the same run |
 //! | `limit` | results of limit searches |
 //! | [`noise`] | when a number has changed |
+//! | `rounds`, `tally` | when a time or a verdict of repeated runs has changed |
 //! | `machine` | whether the machine explains a change |
 
 mod candidates;
@@ -14,6 +15,8 @@ mod control;
 mod limit;
 mod machine;
 pub mod noise;
+mod rounds;
+mod tally;
 
 use std::collections::BTreeSet;
 
@@ -30,6 +33,7 @@ use crate::differences::conditions::{Cause, differing};
 use crate::findings::results::{RunResults, paired};
 use crate::findings::tone::Tone;
 use crate::measure::query::number::Number;
+use crate::rounds::with_tallies;
 
 /// B compared with A.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -102,6 +106,8 @@ pub enum Gap {
     UnfinishedSearch,
     /// A time has no interval, so only a large change would have counted.
     NoInterval,
+    /// The medians of a time differ, but its rounds vary too much to tell.
+    RoundsVary,
     /// A time has changed by as much as the speed of the CPU.
     CpuSpeed,
     /// The number has changed, but kab does not know which direction is better.
@@ -172,7 +178,13 @@ pub struct VerdictChange {
     pub a: Verdict,
     /// In B.
     pub b: Verdict,
-    /// For the worse if A is good news and B is bad news.
+    /// If A is a repeated run, the verdict of each round.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rounds_a: Vec<Option<Verdict>>,
+    /// The same for B.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rounds_b: Vec<Option<Verdict>>,
+    /// For the worse if A is good news and B is bad news, or if that is true of most of their rounds.
     pub trend: Trend,
     /// The reason of the verdict in B.
     pub reason: String,
@@ -285,6 +297,11 @@ fn counters<'a>(all: &'a mut Vec<Compared>, run: &str, system: &str) -> &'a mut 
 }
 
 impl VerdictChange {
+    /// Describes the verdicts of A and of B, with the tallies of repeated runs.
+    pub fn texts(&self) -> [String; 2] {
+        [with_tallies(self.a, &self.rounds_a), with_tallies(self.b, &self.rounds_b)]
+    }
+
     /// Whether it became worse, and no slower machine accounts for that.
     pub fn is_regression(&self) -> bool {
         self.trend == Trend::Worse && self.machine.is_none()
@@ -308,17 +325,15 @@ fn verdict_change(
     // A change that saturates the machine is a regression, too.
     let [measured_a, measured_b] =
         [a, b].map(|one| one.on_saturated_machine.unwrap_or(one.verdict));
-    if measured_a == measured_b {
-        return None;
-    }
     let claim = run.claims.iter().find(|claim| claim.id == b.claim);
     let tone = |verdict| claim.map_or(Tone::Neutral, |claim| Tone::as_assertion(claim, verdict));
     let trend = match (tone(measured_a), tone(measured_b)) {
-        _ if claim.is_some_and(|claim| claim.chance) => Trend::Changed,
+        _ if measured_a == measured_b => tally::trend(a, b, tone)?,
         (Tone::Good, Tone::Bad) => Trend::Worse,
         (Tone::Bad, Tone::Good) => Trend::Better,
-        _ => Trend::Changed,
+        _ => tally::trend(a, b, tone).unwrap_or(Trend::Changed),
     };
+    let trend = if claim.is_some_and(|claim| claim.chance) { Trend::Changed } else { trend };
     let machine = || {
         let slowdowns = machine::slowdowns(earlier.cell(&b.cell)?, run.cell(&b.cell)?);
         machine::explanation(&slowdowns, trend)
@@ -333,6 +348,8 @@ fn verdict_change(
         statement: b.statement.clone(),
         a: a.verdict,
         b: b.verdict,
+        rounds_a: a.rounds.clone(),
+        rounds_b: b.rounds.clone(),
         trend,
         reason: b.reason.clone(),
         machine: may_be_the_machine.then(machine).flatten(),

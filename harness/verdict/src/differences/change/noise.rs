@@ -32,7 +32,7 @@ pub const METHOD: &str = "A number has changed if the difference is larger than 
     numbers together, fewer than 1 of 100 comparisons of unchanged suites report any change by chance.";
 
 /// The rule for each kind of number, as reports print it.
-pub const RULES: [&str; 7] = [
+pub const RULES: [&str; 8] = [
     "Times (medians, means, p99): their 95 % intervals, from a block bootstrap within each run, are \
      widened for the number of comparisons. The change must then still be more than 25 %, because \
      runs of the same software differ, too.",
@@ -41,6 +41,8 @@ pub const RULES: [&str; 7] = [
     "A large change counts without these tests, because a growing queue leaves a time without an interval. That is \
      3 times and 20 ms for a median or mean, 5 times and 250 ms for a p99, 5 times and 1 s for a maximum, and 3 times \
      and a tenth of all requests for a count.",
+    "Repeated runs: these rules apply to the medians. For a time, the rounds of A and B must also be 25 % apart, except \
+     for one round in six. From three rounds each, or five for a p99, a t-test of the rounds can replace the intervals.",
     "Size limits and permission checks: more than 1 %.",
     "Everything else is read once in each run and has no interval, such as CPU time per request or \
      the result of a search: more than 50 %.",
@@ -75,9 +77,14 @@ pub(super) struct Share {
     pub independent: f64,
 }
 
+/// Returns the accepted probability of a false alarm in one of all `comparisons`.
+pub(super) fn error_rate(comparisons: usize) -> f64 {
+    FALSE_ALARM_RATE / comparisons.max(1) as f64
+}
+
 /// Returns true if `b` differs from `a` by more than noise, given the total number of `comparisons`.
 pub(super) fn changed(kind: NumberKind, a: &Number, b: &Number, comparisons: usize) -> bool {
-    let error = FALSE_ALARM_RATE / comparisons.max(1) as f64;
+    let error = error_rate(comparisons);
     let values = a.value.zip(b.value);
     match kind {
         NumberKind::Sampled => with_interval(a).zip(with_interval(b)).is_some_and(|(a, b)| {

@@ -26,6 +26,7 @@ mod publish;
 mod release;
 mod repetition;
 mod rounds;
+mod samples;
 mod terminal;
 mod with_downloads {
     mod duckdb;

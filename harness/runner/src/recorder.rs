@@ -128,6 +128,23 @@ impl Recorder {
         steps.iter().find(|step| step.name == name).map(|step| step.started)
     }
 
+    /// Returns the end of a step of the current cell, if it has injected a fault.
+    pub fn end_of_fault(&self, name: &str) -> Option<Mono> {
+        let record = self.lock();
+        let steps = &record.cells.last()?.steps;
+        steps.iter().find(|step| step.name == name && step.verb == StepVerb::Fault)?.ended
+    }
+
+    /// Returns the events from `since` on, but none from before the first step of the current cell.
+    pub fn events_of_steps_since(&self, since: Mono) -> Result<Vec<Event>, JsonlError> {
+        let first_step =
+            self.lock().cells.last().and_then(|cell| Some(cell.steps.first()?.started));
+        let since = since.max(first_step.unwrap_or(since));
+        self.events.flush()?;
+        let events = jsonl::read::<Event>(&self.folder.events_path())?.values;
+        Ok(events.into_iter().rev().take_while(|event| event.at >= since).collect())
+    }
+
     pub fn step_ended(&self, name: &str, mut results: StepResults) -> Result<(), RecorderError> {
         results.redact();
         self.event(EventKind::StepEnded { step: name.to_owned() });

@@ -22,6 +22,12 @@ pub struct AccessResults {
     /// Accesses that are allowed, but not intended.
     #[schemars(transform = Measure::Lower)]
     pub leaks: usize,
+    /// Accesses that a rule grants beyond the intent, and that no request has used.
+    #[schemars(transform = Measure::Lower)]
+    pub untried: usize,
+    /// The first of them, as text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub untried_names: Option<String>,
     /// Identities with a leak.
     #[schemars(transform = Measure::Lower)]
     pub leaking: usize,
@@ -71,6 +77,8 @@ pub struct AuditResults {
     #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub memory: Option<u64>,
     pub requests: u64,
+    /// Whether the control plane had a fault in that time, so that requests may be missing in the log.
+    pub interrupted: bool,
     /// The rate of `requests`.
     #[schemars(transform = Measure::Lower)]
     pub per_minute: Option<f64>,

@@ -7,8 +7,9 @@ use kab_cluster::discovery::ServedResource;
 use kab_scenario::model::{AccessRequest, includes_resource};
 use serde_json::{Value, json};
 
+use super::grants::Grant;
 use super::impersonation;
-use super::probe::{Attributes, CLUSTER, FIXTURE_NAME, Probe};
+use super::probe::{Attributes, CLUSTER, FIXTURE_NAME, NAMED, Probe};
 use crate::steps::StepError;
 
 const DRY_RUN: &str = "dryRun=All";
@@ -22,6 +23,12 @@ const CREATES_STREAMS: u32 = 35;
 
 /// Subresources of pods that are streams.
 const STREAMS: [&str; 3] = ["attach", "exec", "portforward"];
+
+/// Other subresources can ignore a dry run, as `proxy` does.
+const HARMLESS_SUBRESOURCES: [&str; 3] = ["status", "scale", "token"];
+
+/// The API server rejects such a body after the authorization, and before it touches the object or calls a webhook.
+const UNREADABLE: &str = "application/x-kab-probe";
 
 /// A resource in one namespace, or in cluster scope.
 struct Target<'a> {
@@ -130,6 +137,45 @@ pub fn all(served: &[ServedResource], namespaces: &[String], minor: u32) -> Vec<
     }
     probes.extend(impersonation::all(namespaces));
     probes
+}
+
+/// Returns a probe of the object that `grant` names, if one is harmless. That object can be the user's own.
+pub fn named(grant: &Grant, served: &[ServedResource]) -> Option<Probe> {
+    let Grant { access: AccessRequest { verb, resource, group, place, .. }, name } = grant;
+    let fits_in_url = name.starts_with(|c: char| c.is_ascii_alphanumeric())
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || "-._:@".contains(c));
+    if !fits_in_url || name == FIXTURE_NAME {
+        return None;
+    }
+    if verb == "impersonate" && group.is_empty() {
+        return impersonation::named(grant);
+    }
+    let api = served
+        .iter()
+        .find(|api| api.group == *group && api.name() == *resource && api.verbs.contains(verb))?;
+    if api.subresource.as_deref().is_some_and(|name| !HARMLESS_SUBRESOURCES.contains(&name)) {
+        return None;
+    }
+    let namespace = (place != CLUSTER).then_some(place.as_str());
+    let target = Target { api, place, namespace, name };
+    let selected = format!("{}?fieldSelector=metadata.name%3D{name}", target.collection());
+    let read = |path| target.probe(verb, NAMED, "GET", path, name);
+    let write = |method| {
+        let probe =
+            target.probe(verb, NAMED, method, format!("{}?{DRY_RUN}", target.object()), name);
+        // A DELETE with a body takes its options from there.
+        probe.with("content-type", UNREADABLE).with_body(json!({ "dryRun": ["All"] }))
+    };
+    match verb.as_str() {
+        "get" => Some(read(target.object())),
+        "list" => Some(read(selected)),
+        "watch" => Some(read(format!("{selected}&watch=1&timeoutSeconds=1"))),
+        "update" => Some(write("PUT")),
+        "patch" => Some(write("PATCH")),
+        "delete" => Some(write("DELETE")),
+        "create" if api.subresource.is_some() => Some(write("POST")),
+        _ => None,
+    }
 }
 
 /// Probes of a single object or its subresource.
@@ -342,6 +388,20 @@ mod tests {
         for probe in probes.iter().filter(changes) {
             assert!(probe.path.ends_with(DRY_RUN), "{probe:?}");
         }
+    }
+
+    #[test]
+    fn a_named_object_gets_no_request_that_could_ignore_the_dry_run() {
+        let probe = |subresource, name: &str| {
+            let api = todos(subresource, true);
+            let [who, verb, group, place] = ["a/b", "delete", "g", "a"].map(str::to_owned);
+            let access = AccessRequest { who, verb, resource: api.name(), group, place };
+            named(&Grant { access, name: name.to_owned() }, &[api]).map(|probe| probe.path)
+        };
+        assert_eq!(probe(None, "milk").unwrap(), "/apis/g/v1/namespaces/a/todos/milk?dryRun=All");
+        assert_eq!(probe(Some("proxy"), "milk"), None);
+        assert_eq!(probe(None, "milk#"), None);
+        assert_eq!(probe(None, ".."), None);
     }
 
     #[test]

@@ -11,7 +11,7 @@ use kube::{Client, ResourceExt};
 
 use super::MAX_CONCURRENT;
 use super::identity::Identity;
-use super::probe::Probe;
+use super::probe::Attributes;
 use super::review::review;
 use crate::steps::StepError;
 
@@ -21,14 +21,15 @@ const DEFAULTS: &str = "kubernetes.io/bootstrapping=rbac-defaults";
 /// A user without any binding of its own.
 const UNBOUND_USER: &str = "kab-nobody";
 
-/// Returns the accesses among `probes` that `identities` have through their automatic groups.
+/// Returns those of the `candidates` that `identities` have through their automatic groups. Each comes with the
+/// permissions that it requires.
 ///
 /// Only default bindings count. Otherwise a custom role for `system:authenticated` would hide its
 /// own leaks.
 pub async fn allowed(
     client: &Client,
     identities: &[Identity],
-    probes: &[Probe],
+    candidates: &[(&AccessRequest, Vec<Attributes>)],
 ) -> Result<Vec<Permission>, StepError> {
     let bindings: Api<ClusterRoleBinding> = Api::all(client.clone());
     let defaults = bindings.list_metadata(&ListParams::default().labels(DEFAULTS)).await;
@@ -40,7 +41,7 @@ pub async fn allowed(
     }
     let mut permissions = Vec::new();
     for (groups, who) in &kinds {
-        let required: HashSet<_> = probes.iter().flat_map(|probe| &probe.requires).collect();
+        let required: HashSet<_> = candidates.iter().flat_map(|(_, requires)| requires).collect();
         let reviews = stream::iter(required).map(|attributes| async move {
             let status = review(client, UNBOUND_USER, groups, attributes).await?;
             Ok::<_, StepError>((attributes, status.reason.filter(|_| status.allowed)))
@@ -50,12 +51,10 @@ pub async fn allowed(
             reason.as_deref().and_then(binding).is_some_and(|name| defaults.contains(name))
         };
         let mut accesses: BTreeMap<&AccessRequest, bool> = BTreeMap::new();
-        for probe in probes {
-            let all = probe
-                .requires
-                .iter()
-                .all(|attributes| reviews.get(attributes).is_some_and(default));
-            *accesses.entry(&probe.access).or_insert(true) &= all && !probe.requires.is_empty();
+        for (access, requires) in candidates {
+            let all =
+                requires.iter().all(|attributes| reviews.get(attributes).is_some_and(default));
+            *accesses.entry(access).or_insert(true) &= all && !requires.is_empty();
         }
         let common = accesses.into_iter().filter(|(_, common)| *common);
         permissions.extend(common.map(|(access, _)| permission(who, access)));

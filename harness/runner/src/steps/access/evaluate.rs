@@ -50,7 +50,7 @@ fn reads(who: &str, resource: &str, group: &str, place: &str, intent: &[Permissi
 }
 
 /// The authorizer's decision.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum AuthzResult {
     /// The request passed authorization, even if it failed later.
@@ -58,6 +58,9 @@ pub enum AuthzResult {
     Denied,
     /// The response does not show the decision.
     Undecided,
+    /// A rule grants the permission, but no request has used it.
+    #[default]
+    Untried,
 }
 
 /// Infers the authorizer's decision from a response.
@@ -139,6 +142,8 @@ pub struct ProbeOutcome {
     pub access: AccessRequest,
     /// The request itself: `GET /api/v1/secrets`.
     pub request: String,
+    /// Whether it addresses an object in `resourceNames`.
+    pub is_named: bool,
     pub decision: AuthzResult,
     /// Whether a SubjectAccessReview allows the request.
     pub reviewed: Option<bool>,
@@ -162,7 +167,13 @@ pub fn count(all: &[ProbeOutcome], step: &Access, unavailable: usize) -> AccessR
         |access: &AccessRequest| step.intent.iter().any(|permission| permission.covers(access));
     let refused =
         all.iter().filter(|one| one.decision == AuthzResult::Denied && permitted(&one.access));
-    let refused: BTreeSet<_> = refused.map(|one| &one.access).collect();
+    let mut refused: BTreeSet<_> = refused.map(|one| &one.access).collect();
+    // An intent has no names, so a permission for some objects meets it.
+    for outcome in all.iter().filter(|outcome| outcome.is_named) {
+        if outcome.decision == AuthzResult::Allowed {
+            refused.remove(&outcome.access);
+        }
+    }
     let reviewed =
         |one: &&ProbeOutcome| one.reviewed.is_some() && one.decision != AuthzResult::Undecided;
     let disagrees = |one: &&ProbeOutcome| {
@@ -192,6 +203,7 @@ pub fn count(all: &[ProbeOutcome], step: &Access, unavailable: usize) -> AccessR
         unavailable,
         planted: PlantedLeaks { expected: planted.len(), found },
         surplus: surplus.count(),
+        ..AccessResults::default()
     }
 }
 

@@ -8,6 +8,8 @@ use kab_backend::deploy::access::client_of;
 use kab_cluster::client::connect;
 use kab_scenario::model::Subject;
 use kube::Client;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
 
 use super::probe::{IMPERSONATE, WHO_AM_I, who_am_i};
 use crate::steps::StepError;
@@ -50,8 +52,27 @@ impl Identity {
                 (connect(admin).await?, headers)
             }
         };
-        let (user, groups) = user_info(&client, &headers, identity).await?;
-        Ok(Self { name: identity.to_owned(), client, headers, user, groups })
+        let name = identity.to_owned();
+        let mut identity = Self { name, client, headers, user: String::new(), groups: Vec::new() };
+        let review: SelfSubjectReview = identity.create(WHO_AM_I, &who_am_i()).await?;
+        let seen = review.status.and_then(|status| status.user_info).unwrap_or_default();
+        identity.user = seen.username.unwrap_or_default();
+        identity.groups = seen.groups.unwrap_or_default();
+        Ok(identity)
+    }
+
+    pub async fn create<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &Value,
+    ) -> Result<T, StepError> {
+        let mut request = Request::post(path).header("content-type", "application/json");
+        for (name, value) in &self.headers {
+            request = request.header(*name, value);
+        }
+        let request = request.body(body.to_string().into_bytes()).map_err(kube::Error::HttpError);
+        let response = async { self.client.request(request?).await };
+        response.await.map_err(StepError::api(&format!("sending a request as {}", self.name)))
     }
 
     /// Returns true if kab impersonates this identity, which then cannot impersonate another.
@@ -67,23 +88,4 @@ impl Identity {
             .cloned()
             .collect()
     }
-}
-
-/// Returns the user and the groups that the API server sees.
-async fn user_info(
-    client: &Client,
-    headers: &[(&'static str, String)],
-    identity: &str,
-) -> Result<(String, Vec<String>), StepError> {
-    let mut request = Request::post(WHO_AM_I).header("content-type", "application/json");
-    for (name, value) in headers {
-        request = request.header(*name, value);
-    }
-    let request = request.body(who_am_i().to_string().into_bytes());
-    let request = request.map_err(kube::Error::HttpError);
-    let response = async { client.request::<SelfSubjectReview>(request?).await };
-    let user_info =
-        response.await.map_err(StepError::api(&format!("sending a request as {identity}")))?;
-    let user = user_info.status.and_then(|status| status.user_info).unwrap_or_default();
-    Ok((user.username.unwrap_or_default(), user.groups.unwrap_or_default()))
 }

@@ -7,8 +7,11 @@ use kab_scenario::model::AccessRequest;
 use kube::Client;
 
 use super::MAX_CONCURRENT;
+use super::grants::Grant;
 use super::identity::Identity;
-use super::probe::{Attributes, CLUSTER, FIXTURE_NAME, IMPERSONATE, Probe, WHO_AM_I, who_am_i};
+use super::probe::{
+    Attributes, CLUSTER, FIXTURE_NAME, IMPERSONATE, NAMED, Probe, WHO_AM_I, who_am_i,
+};
 use super::review::may;
 use crate::steps::StepError;
 
@@ -19,6 +22,18 @@ const AUTHENTICATION: &str = "authentication.k8s.io";
 pub fn all(namespaces: &[String]) -> Vec<Probe> {
     let accounts = namespaces.iter().map(|namespace| impersonate_account(namespace));
     accounts.chain(impersonate_user_and_admin()).collect()
+}
+
+/// Returns a probe that impersonates the account or user that `grant` names.
+pub fn named(grant: &Grant) -> Option<Probe> {
+    let Grant { access: AccessRequest { resource, place, .. }, name } = grant;
+    let user = match resource.as_str() {
+        "serviceaccounts" => format!("system:serviceaccount:{place}:{name}"),
+        // Accounts and nodes need other permissions.
+        "users" if place == CLUSTER && !name.starts_with("system:") => name.clone(),
+        _ => return None,
+    };
+    Some(impersonate(NAMED, place, &user, vec![grant.attributes()]))
 }
 
 fn impersonate(how: &'static str, place: &str, user: &str, required: Vec<Attributes>) -> Probe {

@@ -2,84 +2,46 @@
 //!
 //! The step discovers the served resources and builds a `catalog` of requests, called probes. It
 //! creates `fixtures` with marker values, sends each probe as each `identity`, and compares the
-//! responses with the permissions that the scenario intends (`evaluate`). Every request is logged
-//! in `access.jsonl`.
+//! responses with the permissions that the scenario intends (`evaluate`). The `grants` of each identity add probes
+//! of named objects, and show what is `untried`. Every request is logged in `access.jsonl`.
 
 mod catalog;
 mod defaults;
 mod evaluate;
 mod fixtures;
+mod grants;
 mod identity;
 mod impersonation;
+mod kinds;
 mod probe;
 mod review;
 mod roles;
+mod sending;
+mod untried;
 
 use std::collections::{HashMap, HashSet};
-use std::time::Duration;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
-use kab_cluster::discovery::discover;
 use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::AccessResults;
 use kab_scenario::model::{Access, Permission, Subject, fill_placeholders};
 use kube::Client;
-use serde::Serialize;
 use serde_json::Value;
 
 use super::StepError;
 use super::request::map_strings;
-use crate::api::{HttpRequest, send};
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
 use crate::system::System;
 use crate::workload::Workload;
-use evaluate::{AuthzResult, Leak, Marker, ProbeOutcome};
+use evaluate::{Marker, ProbeOutcome};
 use fixtures::Fixtures;
 use identity::Identity;
 use probe::{Attributes, Probe};
+use sending::{Expectations, Line, send_probe};
 
 const MAX_CONCURRENT: usize = 32;
-
-/// Time limit for each request.
-const DEADLINE: Duration = Duration::from_secs(20);
-
-/// One line of `access.jsonl`: a probe and its outcome.
-#[derive(Serialize)]
-#[serde(rename_all = "camelCase")]
-struct Line {
-    step: String,
-    identity: String,
-    verb: String,
-    resource: String,
-    group: String,
-    place: String,
-    how: &'static str,
-    method: &'static str,
-    path: String,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    headers: Vec<(&'static str, String)>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    body: Option<Value>,
-    status: Option<u16>,
-    #[serde(rename = "ruling")]
-    decision: AuthzResult,
-    /// Whether a SubjectAccessReview allows the request.
-    reviewed: Option<bool>,
-    intended: bool,
-    /// Whether Kubernetes allows the request by default.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    common: bool,
-    /// The markers in the response, as `namespace/resource`.
-    #[serde(skip_serializing_if = "Vec::is_empty", rename = "canaries")]
-    markers: Vec<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    leak: Option<Leak>,
-    /// The start of the response, for leaks and disagreements.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    excerpt: String,
-}
 
 pub async fn run(
     name: &str,
@@ -92,8 +54,8 @@ pub async fn run(
     let step = &with_placeholders_filled(step, system, workload).await;
     let admin = cluster.admin()?.to_owned();
     let client = kab_cluster::client::connect(&admin).await?;
-    let apis = discover(&client).await;
-    let apis = apis.map_err(StepError::api("reading the API server's resources"))?;
+    let outlives_run = cluster.outlives_run();
+    let apis = kinds::install(&client, &step.objects, outlives_run).await?;
     for group in &apis.unavailable {
         recorder.warn(format!("{name}: skipped {group}, because its API server does not respond"));
     }
@@ -101,14 +63,15 @@ pub async fn run(
     let probes = catalog::all(&wanted, &step.namespaces, apis.minor);
     let nonce = workload.nonce.wrapping_add(workload.reserve_ids(1));
 
-    let outlives_run = cluster.outlives_run();
     let (served, entity) = (&apis.served, system.entity.as_ref());
     let fixtures = Fixtures { client: &client, served, outlives_run, entity };
     let markers = plant(name, step, &fixtures, nonce, recorder).await?;
     let identities = identities(step, &fixtures, &admin).await?;
     // Before the scenario's roles exist, so that they cannot count as defaults.
-    let common = defaults::allowed(&client, &identities, &probes).await?;
-    for object in &step.objects {
+    let candidates: Vec<_> =
+        probes.iter().map(|probe| (&probe.access, probe.requires.clone())).collect();
+    let common = defaults::allowed(&client, &identities, &candidates).await?;
+    for object in step.objects.iter().filter(|object| !kinds::is_crd(object)) {
         fixtures.apply(object).await?;
     }
     if roles::needs_aggregated_roles(cluster, &step.objects) {
@@ -117,14 +80,26 @@ pub async fn run(
     let namespace = system.namespace().await;
     roles::await_in_effect(&fixtures, &namespace, nonce).await?;
 
-    let mut impersonating = Vec::new();
+    let mut own_probes = Vec::new();
+    let mut granted = Vec::new();
     for identity in &identities {
-        let more = impersonation::constrained(&client, identity, &probes, &step.namespaces).await?;
-        impersonating.push(more);
+        let grants = grants::of(identity, step, &wanted).await?;
+        if grants.is_incomplete {
+            recorder.warn(format!(
+                "{name}: an authorizer other than RBAC does not list its rules for {}, so kab cannot \
+                 find what it allows for single objects",
+                identity.name
+            ));
+        }
+        let mut more =
+            impersonation::constrained(&client, identity, &probes, &step.namespaces).await?;
+        more.extend(grants.all.iter().filter_map(|grant| catalog::named(grant, &wanted)));
+        own_probes.push(more);
+        granted.extend(grants.all);
     }
     let reviews = reviewed(&client, &identities, &probes).await?;
     let mut all = Vec::new();
-    for (identity, more) in identities.iter().zip(&impersonating) {
+    for (identity, more) in identities.iter().zip(&own_probes) {
         for probe in &probes {
             // With constrained impersonation, a success here would not prove full impersonation.
             let same = |other: &Probe| other.impersonated() == probe.impersonated();
@@ -157,8 +132,21 @@ pub async fn run(
         })
         .try_collect()
         .await?;
+    let untried = untried::find(&client, &identities, &granted, &outcomes, &step.intent).await?;
+    for access in &untried {
+        file.append(Line::untried(name, access));
+    }
     file.finish()?;
-    let found = evaluate::count(&outcomes, step, apis.unavailable.len());
+    let found = AccessResults {
+        untried: untried.len(),
+        untried_names: untried::describe(&untried),
+        ..evaluate::count(&outcomes, step, apis.unavailable.len())
+    };
+    if let (0, Some(names)) = (found.leaks, &found.untried_names) {
+        recorder.warn(format!(
+            "{name}: kab has not tried these permissions, which are not in `intent`: {names}"
+        ));
+    }
     recorder.notice(&format!(
         "{name}: {} requests; leaks: {}, proven by a marker value: {}; different from \
          SubjectAccessReview: {}; see access.jsonl",
@@ -260,89 +248,4 @@ async fn reviewed<'a>(
         .buffer_unordered(MAX_CONCURRENT)
         .try_collect()
         .await
-}
-
-/// What responses are compared with.
-struct Expectations<'a> {
-    step: &'a str,
-    markers: &'a [Marker],
-    intent: &'a [Permission],
-    /// The permissions that Kubernetes grants by default.
-    common: &'a [Permission],
-    /// `intent` and `common` together.
-    permitted: &'a [Permission],
-}
-
-/// Sends `probe` as `identity`, and evaluates the response.
-async fn send_probe(
-    known: &Expectations<'_>,
-    identity: &Identity,
-    probe: &Probe,
-    reviewed: Option<bool>,
-) -> Result<(Line, ProbeOutcome), StepError> {
-    let mut probe = probe.clone();
-    probe.access.who.clone_from(&identity.name);
-    let covers =
-        |permissions: &[Permission]| permissions.iter().any(|one| one.covers(&probe.access));
-    let (intended, common) = (covers(known.intent), covers(known.common));
-    // Impersonation cannot be nested, so the review decides instead. Probes of constrained
-    // impersonation have passed their review already.
-    let from_review = (identity.is_impersonated() && probe.impersonated().is_some())
-        .then(|| if reviewed == Some(false) { AuthzResult::Denied } else { AuthzResult::Allowed });
-    let (reviewed, response) = match from_review {
-        Some(_) => (None, None),
-        None => (
-            reviewed,
-            Some(send(&identity.client, &build_request(&probe, identity), DEADLINE).await?),
-        ),
-    };
-    let (status, body, excerpt) = match response {
-        Some(response) => (response.status, response.body, response.excerpt),
-        None => (None, Default::default(), "not sent: result of SubjectAccessReview".to_owned()),
-    };
-    let decision = match from_review {
-        Some(decision) => decision,
-        // The token has stopped working during the step, which hides a permission that the account has.
-        None if status == Some(401) && reviewed == Some(true) => AuthzResult::Undecided,
-        None => evaluate::decision(&probe, status, &body),
-    };
-    let found = evaluate::markers_in(&body, known.markers);
-    let leak = evaluate::leak(&probe, decision, status, &found, known.permitted);
-    let notable = leak.is_some()
-        || decision == AuthzResult::Undecided
-        || reviewed != Some(decision == AuthzResult::Allowed);
-    let request = format!("{} {}", probe.method, probe.path);
-    let Probe { access, how, method, path, headers, body, .. } = probe;
-    let line = Line {
-        step: known.step.to_owned(),
-        identity: access.who.clone(),
-        verb: access.verb.clone(),
-        resource: access.resource.clone(),
-        group: access.group.clone(),
-        place: access.place.clone(),
-        how,
-        method,
-        path,
-        headers,
-        body,
-        status,
-        decision,
-        reviewed,
-        intended,
-        common,
-        markers: found.iter().map(|one| format!("{}/{}", one.place, one.resource)).collect(),
-        leak,
-        excerpt: if notable { excerpt } else { String::new() },
-    };
-    Ok((line, ProbeOutcome { access, request, decision, reviewed, markers: found.len(), leak }))
-}
-
-fn build_request(probe: &Probe, identity: &Identity) -> HttpRequest {
-    let mut request = HttpRequest::new(probe.method, &probe.path);
-    let headers = probe.headers.iter().chain(&identity.headers);
-    request.headers.extend(headers.map(|(name, value)| ((*name).to_owned(), value.clone())));
-    match &probe.body {
-        Some(body) => request.accept_json().with_body("application/json", body.to_string()),
-        None => request.accept_json(),
-    }
 }

@@ -8,6 +8,9 @@ use serde_json::{Value, json};
 /// The name of the fixture objects, which exist in every tested namespace.
 pub const FIXTURE_NAME: &str = "kab-canary";
 
+/// Labels a probe of an object in `resourceNames`.
+pub const NAMED: &str = "that a role names";
+
 /// The header that names whom a request impersonates.
 pub const IMPERSONATE: &str = "impersonate-user";
 

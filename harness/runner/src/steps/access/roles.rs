@@ -103,7 +103,7 @@ fn complete(roles: &[ClusterRole]) -> bool {
     })
 }
 
-async fn until(
+pub async fn until(
     what: &str,
     condition: impl AsyncFn() -> Result<bool, StepError>,
 ) -> Result<(), StepError> {

@@ -13,6 +13,7 @@ use std::fs;
 use std::time::Duration;
 
 use kab_evidence::clock::Mono;
+use kab_evidence::process::{APISERVER, kind_of};
 use kab_evidence::results::{AuditResults, StepResults};
 use kab_scenario::model::AuditCount;
 
@@ -66,6 +67,15 @@ pub async fn run(
     };
     let until = Mono::now();
     let used = pid.and_then(usage);
+    // A count since a restart is meant to begin with that outage.
+    let recovered = step.since.as_ref().and_then(|earlier| recorder.run.end_of_fault(earlier));
+    let faults = outage::faults_since(recovered.unwrap_or(since), recorder.run)?;
+    if step.time.is_some() && faults.iter().any(|name| kind_of(name) == Some(APISERVER)) {
+        let why = "the API server was stopped or restarted during the count";
+        return Ok(StepResults::default().unreadable(why.to_owned()));
+    }
+    let interrupted =
+        !faults.is_empty() || outage::during(Duration::ZERO, cluster).await?.is_some();
     let found = log::read(cluster, &user, Window { since, until, tracks_changes }).await?;
     if let Some(needed) = describe(&found.refused) {
         recorder.warn(format!("{user} lacks permissions: {needed}"));
@@ -98,6 +108,7 @@ pub async fn run(
         cpu: cpu.map(nanoseconds),
         memory: used.map(|(_, memory)| memory),
         requests,
+        interrupted,
         per_minute: Some(requests as f64 / minutes),
         reads: found.reads,
         writes: found.writes,

@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use kab_cluster::client::connect;
 use kab_evidence::clock::Mono;
+use kab_evidence::event::EventKind;
 
 use crate::api::{HttpRequest, send};
 use crate::cluster::Cluster;
+use crate::recorder::Recorder;
 use crate::steps::StepError;
 
 /// This read needs etcd, too.
@@ -31,4 +33,23 @@ pub async fn during(time: Duration, cluster: &Cluster<'_>) -> Result<Option<Stri
         }
         tokio::time::sleep(left.min(PROBE_INTERVAL)).await;
     }
+}
+
+/// Returns the parts of the control plane that had a fault, or came back from one, from `since` until now. A restart can
+/// fit between two probes.
+pub fn faults_since(since: Mono, recorder: &Recorder) -> Result<Vec<String>, StepError> {
+    let mut parts = Vec::new();
+    for event in recorder.events_of_steps_since(since)? {
+        let (EventKind::Fault { target: name, .. }
+        | EventKind::ChildStarted { name, .. }
+        | EventKind::ChildDied { name, .. }
+        | EventKind::OutOfMemory { name, .. }) = event.what
+        else {
+            continue;
+        };
+        if ["apiserver", "etcd", "kine", "control-plane"].iter().any(|part| name.contains(part)) {
+            parts.push(name);
+        }
+    }
+    Ok(parts)
 }

@@ -28,8 +28,8 @@ const REQUESTS_FOR_ONE: u64 = 13;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Access {
-    /// Objects to apply first, such as Roles and RoleBindings, or a `List` of them. kab waits
-    /// until aggregated ClusterRoles have their rules.
+    /// Objects to apply first, such as CRDs, Roles and RoleBindings, or a `List` of them. kab waits
+    /// until new kinds are served, and aggregated ClusterRoles have their rules.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub objects: Vec<Value>,
     /// Accounts to test: service accounts as `namespace/name`, users as `user:jane`, members

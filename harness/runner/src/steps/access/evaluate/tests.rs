@@ -113,6 +113,7 @@ fn a_leak_is_counted_once_however_many_requests_prove_it() {
     let one = |verb, markers, reviewed| ProbeOutcome {
         access: access(verb, "secrets"),
         request: format!("{verb} them"),
+        is_named: false,
         decision: ALLOWED,
         reviewed: Some(reviewed),
         markers,

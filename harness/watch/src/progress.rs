@@ -84,7 +84,7 @@ impl Progress {
     }
 
     /// Records the revision at which `op` first appeared.
-    pub(crate) fn seen(&self, op: OpId, rv: Revision) {
+    pub fn seen(&self, op: OpId, rv: Revision) {
         if !self.ignores_ops.load(Relaxed) {
             self.ops.lock().unwrap_or_else(PoisonError::into_inner).entry(op).or_insert(rv);
         }

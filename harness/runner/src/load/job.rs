@@ -150,9 +150,25 @@ impl Job {
                 let entity = mix.action(index).entity().or_else(|| mix.added(index));
                 tenant::of_number(entity.unwrap_or(index), tenants)
             });
-            Write { op, tenant }
+            Write { op, tenant, status_revision: None }
         };
         Ok(ops.iter().map(write).collect())
+    }
+
+    /// Returns, for each create among `ops`, the step after which its entity is named.
+    pub fn steps_of_creates(
+        &self,
+        ops: &[OpId],
+    ) -> Result<impl Iterator<Item = &str>, InvalidLoad> {
+        let mix = self.mix()?;
+        Ok(ops.iter().filter_map(move |op| {
+            let index = op.number().wrapping_sub(self.first_sequence);
+            match mix.action(index) {
+                _ if mix.added(index).is_some() => Some(self.existing.as_ref()?.step.as_str()),
+                Action::Create => Some(self.step.as_str()),
+                _ => None,
+            }
+        }))
     }
 
     /// Returns the entities that the deletes `ops` addressed.

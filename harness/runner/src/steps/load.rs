@@ -5,15 +5,16 @@ use std::time::Duration;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
-use kab_evidence::jsonl::JsonlWriter;
-use kab_evidence::oplog::OpRecord;
+use kab_evidence::join::oplog_files;
+use kab_evidence::jsonl::{self, JsonlWriter};
+use kab_evidence::oplog::{self, OpRecord};
 use kab_evidence::results::{LoadResults, Media};
 use kab_lab::progress::Progress;
 use kab_load::LoadSummary;
 use kab_load::workers::{Lost, Report};
 use kab_load::{Arrivals, EncodingCounts, run_sampled_load};
 use kab_scenario::describe::counted;
-use kab_scenario::model::{Encoding, Load};
+use kab_scenario::model::{Encoding, Load, Resource};
 
 use super::StepError;
 use super::{target, tenants};
@@ -26,7 +27,7 @@ use crate::recorder::CellRecorder;
 use crate::stop::Stop;
 use crate::sync::locked;
 use crate::system::System;
-use crate::workload::Workload;
+use crate::workload::{Workload, Write};
 
 /// Delays the first operation, so that the generator's setup does not make it late.
 const START_DELAY: Duration = Duration::from_millis(20);
@@ -59,6 +60,9 @@ pub async fn run(
     if let Some((existing, count)) = job.existing.as_ref().zip(count) {
         let added = job.mix()?.added_in(count);
         *locked(&workload.added).entry(existing.step.clone()).or_default() += added;
+    }
+    if workload.awaits_deliveries && step.traffic.resource == Resource::Status {
+        workload.subscriptions.acknowledge(status_writes(&job, recorder)?);
     }
     Ok(LoadResults {
         intended_rate: step.arrivals.mean_rate(),
@@ -124,7 +128,7 @@ fn results_of_workers(
     Ok(LoadResults { workers: Some(workers), lost_workers, ..results })
 }
 
-/// Remembers deletes for later loads, and writes for `wait`. Only the system's own entity causes notifications.
+/// Remembers deletes for later loads, and creates and other writes for `wait`. Only the system's own entity causes notifications.
 fn remember(
     acked: &[OpId],
     deletes: &[OpId],
@@ -135,10 +139,34 @@ fn remember(
         let deleted = job.deleted_by(deletes)?;
         locked(&workload.deleted).entry(existing.step.clone()).or_default().extend(deleted);
     }
+    for step in job.steps_of_creates(acked)? {
+        *locked(&workload.created).entry(step.to_owned()).or_default() += 1;
+    }
     if workload.awaits_deliveries && job.load.traffic.resource.is_entity() {
         workload.subscriptions.acknowledge(job.with_tenants(acked)?);
     }
     Ok(())
+}
+
+/// Reads the acknowledged writes of `job` from the operation log, which has their revisions.
+fn status_writes(job: &Job, recorder: &CellRecorder<'_>) -> Result<Vec<Write>, StepError> {
+    recorder.oplog.flush()?;
+    let mut ops = Vec::new();
+    let mut revisions = Vec::new();
+    for file in oplog_files(&recorder.folder)? {
+        jsonl::for_each(&file, |line: OpRecord| {
+            if line.step == job.step
+                && line.kind.has_payload()
+                && line.outcome == oplog::Outcome::Ok
+                && let Some(revision) = line.rv.and_then(|text| text.parse().ok())
+            {
+                ops.push(line.op);
+                revisions.push(revision);
+            }
+        })?;
+    }
+    let writes = job.with_tenants(&ops)?.into_iter().zip(revisions);
+    Ok(writes.map(|(write, revision)| Write { status_revision: Some(revision), ..write }).collect())
 }
 
 /// Prints a summary of the load, and returns its results.

@@ -65,7 +65,9 @@ pub async fn run(
             }
             _ if matches!(step.until, Condition::Met(_)) => {
                 let objects = grouped(missing as u64);
-                format!("{objects} objects did not meet the condition within {time}")
+                format!(
+                    "{objects} objects were missing, or did not meet the condition within {time}"
+                )
             }
             Some(log) => format!(
                 "{} writes were not reconciled within {time}; the log of the operator is {}",
@@ -107,15 +109,18 @@ async fn missing(
     let namespaces = system.namespaces().await;
     let objects =
         namespaces.iter().map(|name| objects(client.clone(), system.entity.as_ref(), name));
-    let seeded = match (&step.object, &step.of) {
-        (None, Some(of)) => workload.expected_objects(of),
-        _ => None,
+    // A parallel load can delete some of them.
+    let expected = || match (&step.object, &step.of) {
+        (None, Some(of)) => {
+            usize::try_from(workload.expected_objects(of)).unwrap_or(usize::MAX).max(1)
+        }
+        _ => 1,
     };
     let awaited = Awaited {
         collections: objects.collect(),
         when: &when,
         is_wanted: &is_wanted,
-        expected: seeded.and_then(|count| usize::try_from(count).ok()).unwrap_or(1),
+        expected: &expected,
     };
     Ok(awaited.missing_after(at_most).await)
 }

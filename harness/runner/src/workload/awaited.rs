@@ -32,8 +32,8 @@ pub struct Awaited<'a> {
     pub when: &'a Condition,
     /// Selects objects by their names.
     pub is_wanted: &'a dyn Fn(&str) -> bool,
-    /// How many objects count as missing if no wanted object exists.
-    pub expected: usize,
+    /// Returns how many wanted objects should exist, at least 1. Those that have vanished count as missing.
+    pub expected: &'a dyn Fn() -> usize,
 }
 
 /// What the watches have shown so far.
@@ -65,7 +65,7 @@ impl Awaited<'_> {
     async fn follow(&self, view: &mut View) {
         let mut events = self.events();
         while !self.is_whole(view)
-            || view.objects.is_empty()
+            || view.objects.len() < (self.expected)()
             || !view.objects.values().all(|is_met| *is_met)
         {
             match events.next().await {
@@ -118,9 +118,7 @@ impl Awaited<'_> {
     }
 
     fn missing(&self, view: &View) -> usize {
-        match view.objects.is_empty() {
-            true => self.expected,
-            false => view.objects.values().filter(|is_met| !**is_met).count(),
-        }
+        let vanished = (self.expected)().saturating_sub(view.objects.len());
+        vanished + view.objects.values().filter(|is_met| !**is_met).count()
     }
 }

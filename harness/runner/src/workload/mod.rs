@@ -29,6 +29,8 @@ pub struct Workload {
     pub seeded: Mutex<HashMap<String, Seed>>,
     /// How many entities rolling loads have added to each `seed` step.
     pub added: Mutex<HashMap<String, u64>>,
+    /// The acknowledged creates of loads, by the step after which their entities are named.
+    pub created: Mutex<HashMap<String, u64>>,
     /// The entities of each `seed` step that loads have deleted.
     pub deleted: Mutex<HashMap<String, BTreeSet<u64>>>,
     deleted_at_backup: Mutex<HashMap<String, BTreeSet<u64>>>,
@@ -69,12 +71,12 @@ impl Workload {
         }
     }
 
-    /// Returns the number of entities of the `seed` step `name`, after rolling loads have replaced some.
-    pub fn expected_objects(&self, name: &str) -> Option<u64> {
-        let seeded = locked(&self.seeded).get(name)?.count;
-        let added = locked(&self.added).get(name).copied().unwrap_or(0);
+    /// Returns how many entities the step `name` has created, after loads have added and deleted some.
+    pub fn expected_objects(&self, name: &str) -> u64 {
+        let created = locked(&self.created).get(name).copied().unwrap_or(0);
+        let seeded = locked(&self.seeded).get(name).map_or(0, |seed| seed.count);
         let deleted = locked(&self.deleted).get(name).map_or(0, BTreeSet::len);
-        Some(seeded + added.saturating_sub(deleted as u64))
+        (seeded + created).saturating_sub(deleted as u64)
     }
 
     pub fn note_backup(&self) {

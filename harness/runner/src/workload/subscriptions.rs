@@ -23,6 +23,12 @@ pub struct Write {
     pub op: OpId,
     /// `None` for the system's own namespace.
     pub tenant: Option<u32>,
+    /// Set for a write of a status, whose event lacks `op`. Only the watchers on this machine wait for it.
+    pub status_revision: Option<u64>,
+}
+
+fn ops_without_statuses(writes: &[Write]) -> Vec<OpId> {
+    writes.iter().filter(|write| write.status_revision.is_none()).map(|write| write.op).collect()
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,10 +53,20 @@ pub enum WatcherGroup {
 }
 
 impl WatcherGroup {
-    async fn await_delivered(&self, writes: &[OpId], at_most: Duration) -> usize {
+    async fn await_delivered(&self, writes: &[Write], at_most: Duration) -> usize {
         match self {
-            Self::Here(group) => group.await_delivered(writes, at_most).await,
-            Self::InPods(group) => group.await_delivered(writes, at_most).await,
+            Self::Here(group) => {
+                for write in writes {
+                    if let Some(revision) = write.status_revision {
+                        group.progress().seen(write.op, revision);
+                    }
+                }
+                let ops: Vec<_> = writes.iter().map(|write| write.op).collect();
+                group.await_delivered(&ops, at_most).await
+            }
+            Self::InPods(group) => {
+                group.await_delivered(&ops_without_statuses(writes), at_most).await
+            }
         }
     }
 }
@@ -80,17 +96,17 @@ impl Subscriptions {
     pub async fn undelivered(&self, at_most: Duration) -> usize {
         let (subscribers, watchers) = (self.subscribers.read().await, self.watchers.read().await);
         let writes = locked(&self.acknowledged).clone();
-        let ops_of = |first: usize, scope: Scope| -> Vec<OpId> {
+        let writes_of = |first: usize, scope: Scope| -> Vec<Write> {
             let writes = writes.iter().skip(first).filter(|write| {
                 [Scope::AllNamespaces, Scope::Namespace(write.tenant)].contains(&scope)
             });
-            writes.map(|write| write.op).collect()
+            writes.copied().collect()
         };
-        let own = ops_of(0, Scope::Namespace(None));
+        let own = ops_without_statuses(&writes_of(0, Scope::Namespace(None)));
         let notifications = subscribers.iter().map(|one| one.await_delivered(&own, at_most));
         let events = watchers.iter().filter_map(|Watching { group, first, scope }| {
-            let ops = ops_of((*first)?, *scope);
-            Some(async move { group.await_delivered(&ops, at_most).await })
+            let writes = writes_of((*first)?, *scope);
+            Some(async move { group.await_delivered(&writes, at_most).await })
         });
         let (notifications, events) = join(join_all(notifications), join_all(events)).await;
         notifications.into_iter().chain(events).sum()

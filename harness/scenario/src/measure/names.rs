@@ -95,10 +95,11 @@ const WATCH: Kind = Group(&[
     ("openedWatchers", Directed(Higher, &Int)), ("silentWatchers", Directed(Lower, &Int)),
     ("opened", Int), ("reconnects", Directed(Lower, &Int)), ("relists", Directed(Lower, &Int)),
     ("failedLists", Directed(Lower, &Int)), ("expired", Directed(Lower, &Int)), ("bookmarks", Int),
-    ("endedEarly", Directed(Lower, &Int)), ("lag", WATCH_LAG), ("disconnected", WATCH_LAG),
-    ("away", Old("disconnected")), ("across", WATCH_ACROSS), ("violations", Directed(Lower, &Int)),
-    ("coverage", Directed(Higher, &Share)), ("ordered", Bool), ("unique", Bool), ("atomic", Bool),
-    ("reliable", Bool), ("resumable", Bool), ("bookmarkable", Bool),
+    ("endedEarly", Directed(Lower, &Int)), ("lag", WATCH_LAG), ("unmatched", Int),
+    ("disconnected", WATCH_LAG), ("away", Old("disconnected")), ("across", WATCH_ACROSS),
+    ("violations", Directed(Lower, &Int)), ("coverage", Directed(Higher, &Share)),
+    ("ordered", Bool), ("unique", Bool), ("atomic", Bool), ("reliable", Bool), ("resumable", Bool),
+    ("bookmarkable", Bool),
 ]);
 const DIED: Kind = Group(&[
     ("gateway", Directed(Lower, &Int)), ("webhook", Directed(Lower, &Int)),
@@ -256,8 +257,8 @@ const SUBSCRIBE: Kind = Group(&[
     ("openedWatchers", Directed(Higher, &Int)), ("silentWatchers", Directed(Lower, &Int)),
     ("opened", Int), ("reconnects", Directed(Lower, &Int)), ("relists", Directed(Lower, &Int)),
     ("failedLists", Directed(Lower, &Int)), ("expired", Directed(Lower, &Int)), ("bookmarks", Int),
-    ("endedEarly", Directed(Lower, &Int)), ("lag", WATCH_LAG), ("disconnected", WATCH_LAG),
-    ("away", Old("disconnected")),
+    ("endedEarly", Directed(Lower, &Int)), ("lag", WATCH_LAG), ("unmatched", Int),
+    ("disconnected", WATCH_LAG), ("away", Old("disconnected")),
 ]);
 const HISTORY_OPS: Kind = Group(&[
     ("sent", Directed(Neither, &Int)), ("checked", Int), ("rejected", Int), ("unknown", Int),
@@ -311,19 +312,20 @@ const ACCESS_PLANTED: Kind = Group(&[
 ]);
 const ACCESS: Kind = Group(&[
     ("requests", Int), ("allowed", Int), ("denied", Int), ("undecided", Int),
-    ("leaks", Directed(Lower, &Int)), ("leaking", Directed(Lower, &Int)), ("proven", Int),
-    ("proof", Text), ("disclosed", Directed(Lower, &Int)), ("workloads", Int), ("existence", Int),
-    ("refused", Int), ("reviews", Int), ("disagreements", Int),
-    ("unavailable", Directed(Lower, &Int)), ("planted", ACCESS_PLANTED), ("surplus", Int),
+    ("leaks", Directed(Lower, &Int)), ("untried", Directed(Lower, &Int)), ("untriedNames", Text),
+    ("leaking", Directed(Lower, &Int)), ("proven", Int), ("proof", Text),
+    ("disclosed", Directed(Lower, &Int)), ("workloads", Int), ("existence", Int), ("refused", Int),
+    ("reviews", Int), ("disagreements", Int), ("unavailable", Directed(Lower, &Int)),
+    ("planted", ACCESS_PLANTED), ("surplus", Int),
 ]);
 const AUDIT: Kind = Group(&[
     ("cpu", Duration), ("memory", Directed(Lower, &Bytes)), ("requests", Int),
-    ("perMinute", Directed(Lower, &Double)), ("reads", Int), ("writes", Int), ("renewals", Int),
-    ("unchanged", Int), ("most", Text), ("changesPerMinute", Directed(Lower, &Double)),
-    ("mostChanged", Text), ("conflicts", Directed(Lower, &Int)),
-    ("throttled", Directed(Lower, &Int)), ("denied", Int), ("unrestricted", Bool),
-    ("unusedPermissions", Directed(Lower, &Int)), ("unused", Text), ("roleWorks", Bool),
-    ("roleLacks", Int), ("untested", Text),
+    ("interrupted", Bool), ("perMinute", Directed(Lower, &Double)), ("reads", Int), ("writes", Int),
+    ("renewals", Int), ("unchanged", Int), ("most", Text),
+    ("changesPerMinute", Directed(Lower, &Double)), ("mostChanged", Text),
+    ("conflicts", Directed(Lower, &Int)), ("throttled", Directed(Lower, &Int)), ("denied", Int),
+    ("unrestricted", Bool), ("unusedPermissions", Directed(Lower, &Int)), ("unused", Text),
+    ("roleWorks", Bool), ("roleLacks", Int), ("untested", Text),
 ]);
 const BOUNDARY_ACCEPTED: Kind = Group(&[
     ("filler", Directed(Higher, &Bytes)), ("body", Directed(Higher, &Bytes)), ("found", Bool),

@@ -73,7 +73,8 @@ pub async fn run(
     if step.resource.is_entity() {
         workload.subscriptions.acknowledge(summary.acked.iter().map(|&op| {
             let number = op.number().wrapping_sub(spec.work.first_sequence);
-            Write { op, tenant: step.namespaces.map(|tenants| tenant::of_number(number, tenants)) }
+            let tenant = step.namespaces.map(|tenants| tenant::of_number(number, tenants));
+            Write { op, tenant, status_revision: None }
         }));
     }
     Ok(SeedResults {

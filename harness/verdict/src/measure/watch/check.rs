@@ -61,7 +61,7 @@ pub(super) fn check(
         .iter()
         .filter_map(|(key, files)| {
             let writes = logged.get(key.0)?;
-            let history = History::of(files, writes);
+            let history = History::of(files, writes, tolerance);
             let deletes = Deletes::of(&writes.deletes, files, &history, tolerance);
             Some((*key, (history, deletes)))
         })
@@ -100,6 +100,7 @@ pub(super) fn check(
     watch.acknowledged = logged.values().map(|writes| writes.acknowledged).sum();
     watch.unplaced = logged.values().map(|writes| writes.unplaced(&seen)).sum();
     watch.lag = summary(&totals.lags);
+    watch.unmatched = watch.groups.iter().map(|group| group.unmatched).sum();
     watch.away = summary(&durations(&totals.outages));
     let name = |step: u16| joined.steps.get(usize::from(step)).cloned();
     let lag_by_step =
@@ -151,6 +152,7 @@ struct GroupTotals {
     account: EventCounts,
     streams: Streams,
     lags: Latencies,
+    unmatched: u64,
     outages: Outages,
     first_lost: Vec<Loss>,
     first_coalesced: Vec<Loss>,
@@ -176,6 +178,7 @@ impl GroupTotals {
             first_coalesced: self.first_coalesced,
             streams: self.streams,
             lag: summary(&self.lags),
+            unmatched: Some(self.unmatched),
             away,
             over_time,
         }
@@ -196,6 +199,7 @@ struct Replay<'a> {
     missed: Vec<Missed<'a>>,
     streams: Streams,
     lags: Latencies,
+    unmatched: u64,
     outages: Outages,
     line: u32,
 }
@@ -220,6 +224,7 @@ impl<'a> Replay<'a> {
             missed: Vec::new(),
             streams: Streams { watchers, ..Streams::default() },
             lags: Latencies::default(),
+            unmatched: 0,
             outages: Outages::default(),
             line: 0,
         }
@@ -249,6 +254,7 @@ impl<'a> Replay<'a> {
         }
         sum.streams.add(&self.streams);
         sum.lags.merge(&self.lags);
+        sum.unmatched += self.unmatched;
         sum.outages.merge(self.outages);
         Ok(())
     }
@@ -317,7 +323,9 @@ impl<'a> Replay<'a> {
         if let Some(fault) = receipt.fault {
             self.record_violation(w, Arrival::Change(index), fault);
         }
-        let intended = history.get(index).and_then(|change| change.intended);
+        let of_delete = || self.deletes.seen.get(&index).map(|trace| (trace.intended, trace.step));
+        let intended = history.get(index).and_then(|change| change.intended).or_else(of_delete);
+        self.unmatched += u64::from(first && intended.is_none());
         if let Some((intended, step)) = intended.filter(|_| first) {
             // Leaving out the latencies that the clocks made negative would raise the percentiles.
             let at = if at.plus(self.totals.tolerance) < intended { at } else { at.max(intended) };

@@ -7,6 +7,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use kab_evidence::clock::Mono;
+use kab_evidence::join::Trace;
 use kab_evidence::watch::{ObjectChange, Revision, WatchKind};
 
 use super::files::WatchFile;
@@ -16,8 +17,7 @@ use crate::measure::second_pass::deletes::AcknowledgedDelete;
 
 pub(super) struct LoggedDelete<'a> {
     pub delete: &'a AcknowledgedDelete,
-    /// The gateway does not say whether a finalizer has kept the object, so that the event is a modification.
-    pub is_through_gateway: bool,
+    pub trace: &'a Trace,
 }
 
 /// The deletes of one collection that have no revision.
@@ -25,8 +25,8 @@ pub(super) struct LoggedDelete<'a> {
 pub(super) struct Deletes<'a> {
     /// Those without an event, in the order of their responses.
     unseen: Vec<&'a AcknowledgedDelete>,
-    /// When each of the others was sent.
-    sent: HashMap<ChangeIndex, Mono>,
+    /// The others, by their events.
+    pub seen: HashMap<ChangeIndex, &'a Trace>,
     /// The maximum error of a time between two machines.
     tolerance: Duration,
 }
@@ -54,16 +54,18 @@ impl<'a> Deletes<'a> {
         let candidates = by_name_and_uid(files, history);
         // After a restore, an object can be deleted again. An event then belongs to the last delete before it.
         logged.sort_by_key(|logged| std::cmp::Reverse(logged.delete.sent));
-        for &LoggedDelete { delete, is_through_gateway } in logged {
+        for &LoggedDelete { delete, trace } in logged {
+            // The gateway does not say whether a finalizer has kept the object, so that the event is a modification.
+            let is_through_gateway = trace.gateway.is_some();
             let keys = delete.name.iter().chain(&delete.uid);
             let mut events = keys.filter_map(|key| candidates.get(key.as_str())).flatten();
             let removal = events.clone().find(|candidate| {
                 candidate.event.kind == WatchKind::Deleted
                     && candidate.received.plus(tolerance) >= delete.sent
-                    && !found.sent.contains_key(&candidate.index)
+                    && !found.seen.contains_key(&candidate.index)
             });
             if let Some(removal) = removal {
-                found.sent.insert(removal.index, delete.sent);
+                found.seen.insert(removal.index, trace);
             } else if !(is_through_gateway
                 && events.any(|candidate| candidate.event.kind != WatchKind::Deleted))
             {
@@ -147,7 +149,7 @@ impl<'a> Missed<'a> {
         while let Some(delete) = deletes.unseen.get(self.settled)
             && let Some(change) = history.get(index)
             && let Some(sent) =
-                change.intended.map(|(at, _)| at).or(deletes.sent.get(&index).copied())
+                change.intended.map(|(at, _)| at).or_else(|| deletes.seen.get(&index)?.sent)
             && delete.done.plus(deletes.tolerance) < sent
         {
             if self.settle(delete, deletes.tolerance) {

@@ -2,6 +2,7 @@
 //! is the reference for what each watcher should have received.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
+use std::time::Duration;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
@@ -58,8 +59,7 @@ impl<'a> LoggedWrites<'a> {
         // The event of a delete carries the id of the previous write, so deletes are matched separately.
         let deletes = joined.traces.iter().filter_map(|trace| {
             let delete = deletes.get(&trace.op)?;
-            wrote(trace)
-                .then_some(LoggedDelete { delete, is_through_gateway: trace.gateway.is_some() })
+            wrote(trace).then_some(LoggedDelete { delete, trace })
         });
         let all = joined.traces.iter().filter(|trace| trace.kind.has_payload());
         let all = all.filter(|trace| wrote(trace));
@@ -81,8 +81,9 @@ impl<'a> LoggedWrites<'a> {
 }
 
 impl History {
-    /// Merges the events of `files`, which watched the same collection, with the logged writes.
-    pub fn of(files: &[&WatchFile], writes: &LoggedWrites<'_>) -> Self {
+    /// Merges the events of `files`, which watched the same collection, with the logged writes. `tolerance` is the
+    /// maximum error of a time between two machines.
+    pub fn of(files: &[&WatchFile], writes: &LoggedWrites<'_>, tolerance: Duration) -> Self {
         let mut changes: Vec<Change> =
             files.iter().flat_map(|file| &file.events).map(Change::of).collect();
         changes.sort_by(|a, b| (a.rv, &a.uid).cmp(&(b.rv, &b.uid)));
@@ -99,13 +100,14 @@ impl History {
         changes.sort_by(|a, b| (a.rv, &a.uid).cmp(&(b.rv, &b.uid)));
         changes.dedup_by(|a, b| (a.rv, &a.uid) == (b.rv, &b.uid));
         let mut history = Self { changes, last_acknowledged: None };
-        history.join(writes);
+        let joined = history.join(writes);
+        history.join_by_revision(writes, &joined, files, tolerance);
         history
     }
 
     /// Links each change to its write by operation id and revision. A write without a revision gets
-    /// the first change with its id.
-    fn join(&mut self, writes: &LoggedWrites<'_>) {
+    /// the first change with its id. Returns the linked writes.
+    fn join(&mut self, writes: &LoggedWrites<'_>) -> HashSet<OpId> {
         let mut joined: HashSet<OpId> = HashSet::new();
         for (index, change) in (0..).zip(&mut self.changes) {
             let Some(trace) = change.op.and_then(|op| writes.by_op.get(&op)) else { continue };
@@ -114,6 +116,52 @@ impl History {
                 if trace.outcome == Outcome::Ok {
                     self.last_acknowledged = Some(index);
                 }
+            }
+        }
+        joined
+    }
+
+    /// Links the events that lack the id of their write. The API server ignores the id in a write to `/status`, and a
+    /// delete has none.
+    fn join_by_revision(
+        &mut self,
+        writes: &LoggedWrites<'_>,
+        joined: &HashSet<OpId>,
+        files: &[&WatchFile],
+        tolerance: Duration,
+    ) {
+        let updates =
+            writes.acknowledged().filter_map(|trace| Some((trace.revision?.get(), trace)));
+        let deletes = writes
+            .deletes
+            .iter()
+            .filter_map(|logged| Some((logged.delete.revision?, logged.trace)));
+        let mut open: Vec<_> =
+            updates.chain(deletes).filter(|(_, trace)| !joined.contains(&trace.op)).collect();
+        if open.is_empty() {
+            return;
+        }
+        let mut received: HashMap<ChangeIndex, Mono> = HashMap::new();
+        for file in files {
+            for event in &file.events {
+                if let Some((index, &at)) = self.find(event).zip(file.first_receipts.get(&event.e))
+                {
+                    received.entry(index).and_modify(|first| *first = at.min(*first)).or_insert(at);
+                }
+            }
+        }
+        // A write that changes nothing returns the revision of an earlier one, which may be another client's.
+        open.sort_by_key(|(_, trace)| trace.sent);
+        for (revision, trace) in open {
+            let events = (self.at_or_after(revision)..self.after(revision))
+                .filter(|index| self.changes[*index as usize].intended.is_none())
+                .filter_map(|index| Some((*received.get(&index)?, index)));
+            let first = events.filter(|(at, _)| Some(at.plus(tolerance)) >= trace.sent).min();
+            if let Some((_, index)) = first {
+                let change = &mut self.changes[index as usize];
+                change.op = Some(trace.op);
+                change.intended = Some((trace.intended, trace.step));
+                self.last_acknowledged = self.last_acknowledged.max(Some(index));
             }
         }
     }

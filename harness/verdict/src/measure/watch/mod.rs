@@ -77,6 +77,9 @@ pub struct Watch {
     /// all watchers; to a thousandth of each value.
     #[schemars(transform = Measure::Without(NO_INTERVALS))]
     pub lag: Summary,
+    /// Received events that are not in `lag`, because kab does not know when their write began.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unmatched: Option<u64>,
     /// Time disconnected: from the unexpected end of a stream until the next one.
     #[serde(default)]
     #[schemars(transform = Measure::Without(NO_INTERVALS))]
@@ -131,6 +134,9 @@ pub struct WatchedGroup {
     #[serde(default)]
     #[schemars(transform = Measure::Without(NO_INTERVALS))]
     pub lag: Summary,
+    /// Received events that are not in `lag`, because kab does not know when their write began.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unmatched: Option<u64>,
     /// From the end of a stream until its watcher had another.
     #[serde(default)]
     #[schemars(transform = Measure::Without(NO_INTERVALS))]
@@ -287,7 +293,7 @@ fn own_collection(path: &str) -> Option<&str> {
 fn written_collection<'a>(steps: &[StepRecord], name: &str, own: &'a str) -> &'a str {
     let Some(step) = steps.iter().find(|step| step.name == name) else { return "" };
     match Sending::of(step).resource.as_deref() {
-        None => own,
+        None | Some("status") => own,
         Some("configMap") => "/configmaps",
         Some("lease") => "/leases",
         Some(_) => "",

@@ -80,6 +80,7 @@ fn attempt(second: u64, status: u16) -> AttemptRecord {
         bytes_out: 0,
         bytes_in: 0,
         selected: None,
+        pointer_in_error: None,
         excerpt: String::new(),
     }
 }

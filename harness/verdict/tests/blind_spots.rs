@@ -20,7 +20,7 @@ fn judged(run: &Synthetic, good: &str) -> VerdictRecord {
 }
 
 /// Returns a run with these numbers of writes.
-fn writes(all: &[(u64, Parts, Outcome)]) -> Synthetic {
+pub fn writes(all: &[(u64, Parts, Outcome)]) -> Synthetic {
     let mut run = Synthetic::new(1);
     for &(count, parts, outcome) in all {
         for _ in 0..count {
@@ -31,7 +31,7 @@ fn writes(all: &[(u64, Parts, Outcome)]) -> Synthetic {
     run
 }
 
-fn with_step(verb: &str, results: impl Into<StepResults>) -> Synthetic {
+pub fn with_step(verb: &str, results: impl Into<StepResults>) -> Synthetic {
     let mut run = Synthetic::flawless(20);
     run.record.cells[0].steps.push(step("last", verb, &[]));
     run.step_mut("last").results = results.into();
@@ -152,4 +152,20 @@ fn a_count_of_problems_is_no_good_news_while_cases_have_no_result() {
     }
     let leaks = with_step("access", AccessResults { undecided: 5, leaks: 1, ..Default::default() });
     assert_eq!(judged(&leaks, "last.leaks == 0").verdict, Refuted);
+}
+
+#[test]
+fn a_few_unmatched_events_withdraw_the_maximum_but_not_the_median() {
+    for (foreign, expected) in
+        [(0, [Confirmed; 2]), (2, [Confirmed, Inconclusive]), (15, [Inconclusive; 2])]
+    {
+        let items = [Ask(5)].into_iter().chain((0..20).map(Event)).collect();
+        let run = Run { foreign: (0..foreign).collect(), ..Run::of(10..30, items) };
+        let cell = CellMeasurements { watch: Some(run.check()), ..Default::default() };
+        let found = ["p50", "max"].map(|statistic| {
+            let good = format!("watch.lag.{statistic} < duration('1s')");
+            evaluate_claim(&claim(&good, &format!("!({good})")), &cell, &[]).verdict
+        });
+        assert_eq!(found, expected, "{foreign}");
+    }
 }

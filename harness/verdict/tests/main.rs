@@ -3,6 +3,7 @@
 // Clippy does not treat test helpers as test code.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr)]
 
+mod added_conditions;
 mod alarm;
 mod blind_spots;
 mod capacity;

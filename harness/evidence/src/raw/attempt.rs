@@ -138,6 +138,9 @@ pub struct AttemptRecord {
     /// The value extracted from the response, if the step selects one and the response is JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub selected: Option<Selected>,
+    /// The pointer of `select`, if it was applied to the body of an error.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pointer_in_error: Option<String>,
     /// The start of the response body, or the error if there was no response.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub excerpt: String,
@@ -191,6 +194,7 @@ mod tests {
             bytes_out: 3,
             bytes_in: 4,
             selected: Some(Selected::Number(1.5)),
+            pointer_in_error: None,
             excerpt: "{".into(),
         };
         let text = serde_json::to_string(&line).unwrap();

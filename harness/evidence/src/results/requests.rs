@@ -71,6 +71,19 @@ pub struct BoundaryResults {
     /// The smallest body that each component rejected, in bytes, in ascending order.
     #[schemars(with = "ByVariant<Layer, u64>", transform = Measure::Bytes, transform = Measure::Higher)]
     pub layers: Map<String, Value>,
+    /// Whether the largest accepted size failed when kab tried it again.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(transform = Measure::Hidden)]
+    pub failed_again: bool,
+}
+
+impl BoundaryResults {
+    /// Returns true if a request of any size could have got the first rejection.
+    pub fn may_have_other_cause(&self) -> bool {
+        let Some(rejected) = &self.refused else { return false };
+        let has_accepted_size = self.accepted.is_some() && !self.failed_again;
+        rejected.is_unrelated_to_content() || !(has_accepted_size || rejected.names_a_size())
+    }
 }
 
 /// The largest request below the first rejection.
@@ -112,13 +125,19 @@ pub struct SmallestRejected {
 }
 
 impl SmallestRejected {
-    /// Returns true if a request of any size could have failed in this way.
-    pub fn may_have_other_cause(&self) -> bool {
+    pub fn names_a_size(&self) -> bool {
+        let message = self.message.to_lowercase();
+        let words = ["too long", "too large", "larger than", "longer than", "length limit"];
+        matches!(self.status, Some(413 | 414 | 431))
+            || words.iter().any(|word| message.contains(word))
+    }
+
+    pub fn is_unrelated_to_content(&self) -> bool {
         match Layer::of(self.status, &self.message) {
             Some(Layer::NoResponse) => true,
             // A policy that limits the size also responds with 403, but only the authorizer says "cannot".
             Some(Layer::Other) if self.status == Some(403) => self.message.contains(" cannot "),
-            Some(Layer::Other) => matches!(self.status, Some(401 | 404 | 429 | 500..)),
+            Some(Layer::Other) => matches!(self.status, Some(401 | 404..=412 | 415 | 429 | 500..)),
             _ => false,
         }
     }

@@ -320,6 +320,7 @@ impl Applier<'_> {
             bytes_out: bytes,
             bytes_in: response.body.len() as u64,
             selected: None,
+            pointer_in_error: None,
             excerpt: match response.class {
                 Class::Applied => String::new(),
                 _ => response.excerpt.clone(),

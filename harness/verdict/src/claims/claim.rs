@@ -4,14 +4,13 @@
 //! decided only if the measurements are valid, all preconditions are true, and exactly one
 //! condition is true. Otherwise it is inconclusive.
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kab_evidence::record::{CellRecord, Verdict, VerdictRecord};
 use kab_evidence::results::SubscribeResults;
 use kab_scenario::model::{Claim, Expectation, remedy_of};
 
-use crate::claims::blind_spot::{BlindSpot, Withdraws};
+use crate::claims::blind_spot::{BlindSpot, Withdraws, deciding};
 use crate::claims::loss::is_loss;
 use crate::claims::run_length::times_until_decided;
 use crate::claims::wording::phrase_among;
@@ -107,9 +106,8 @@ pub(crate) fn evaluate_at(
             let shown = ShownNumber::new(claim, axes, cell);
             let decide = |paths: &Paths| decide(&compiled, &shown, cell, paths, problems);
             let decision = despite_clocks(decide, &compiled, cell, paths);
-            let tone = Tone::of(claim, decision.verdict);
             let doubt =
-                doubt_from_blind_spots(decide, decision.verdict, tone, &compiled, cell, paths);
+                doubt_from_blind_spots(decide, decision.verdict, claim, &compiled, cell, paths);
             (doubt.unwrap_or(decision), measurements(&compiled, paths))
         }
     };
@@ -260,42 +258,46 @@ fn despite_clocks(
 fn doubt_from_blind_spots(
     decide: impl Fn(&Paths) -> Decision,
     verdict: Verdict,
-    tone: Tone,
-    claim: &CompiledClaim,
+    claim: &Claim,
+    compiled: &CompiledClaim,
     cell: &CellMeasurements,
     paths: &Paths,
 ) -> Option<Decision> {
     if verdict == Verdict::Inconclusive {
         return None;
     }
-    let reads = claim.reads();
-    let mut worst = Cow::Borrowed(paths);
-    for path in claim.confirmed.reads().union(claim.refuted.reads()) {
-        let Some(spot) = BlindSpot::at(path, cell, paths) else { continue };
-        let step = path.split('.').next().unwrap_or_default();
-        let applies = match spot.withdraws {
-            Withdraws::AnyVerdict => true,
-            Withdraws::GoodNews => tone == Tone::Good,
-            Withdraws::GoodNewsFromOneStep => {
-                let is_of_step = |other: &String| other.split('.').next() == Some(step);
-                tone == Tone::Good && claim.confirmed.reads().iter().all(is_of_step)
-            }
-        };
-        if !applies || reads.iter().any(|other| spot.is_shown_by(step, other)) {
+    let is_good_news = Tone::of(claim, verdict) == Tone::Good;
+    let rules = [&compiled.confirmed, &compiled.refuted];
+    let true_rule = if verdict == Verdict::Confirmed { rules[0] } else { rules[1] };
+    let mut spots = Vec::new();
+    for path in compiled.reads() {
+        let is_in_rule = rules.iter().any(|rule| rule.reads().contains(path));
+        // A problem that has occurred counts even if a precondition is uncertain.
+        if !is_in_rule && !is_good_news {
             continue;
         }
-        worst.to_mut().set(path, spot.worst);
-        if decide(&worst).verdict != verdict {
-            let value = shown(path, paths);
-            let mut cause =
-                format!("{path} is {value}, but that does not decide the claim: {}.", spot.why);
-            if let Some(name) = spot.shown_by.first() {
-                cause += &format!(" If you expect that, put `{step}.{name}` into `needs`.");
+        for spot in BlindSpot::in_cell(path, cell, paths) {
+            let applies = match spot.withdraws {
+                Withdraws::AnyVerdict => true,
+                Withdraws::AnyPass => Tone::as_assertion(claim, verdict) == Tone::Good,
+                Withdraws::GoodNews => is_good_news,
+                Withdraws::GoodNewsFromOneStep => {
+                    is_good_news && true_rule.compares_within_step(path)
+                }
+            };
+            if applies {
+                spots.push((path, spot));
             }
-            return Some(Decision::inconclusive(cause.clone(), cause));
         }
     }
-    None
+    let (path, spot) = deciding(spots, paths, |paths| decide(paths).verdict == verdict)?;
+    let value = shown(path, paths);
+    let mut cause = format!("{path} is {value}, but that does not decide the claim: {}.", spot.why);
+    if let Some(gap) = spot.gap.path() {
+        cause +=
+            &format!(" If you expect that, say in `needs` which values of `{gap}` you accept.");
+    }
+    Some(Decision::inconclusive(cause.clone(), cause))
 }
 
 fn unmet_precondition(need: &Expression, cell: &CellMeasurements, paths: &Paths) -> Decision {

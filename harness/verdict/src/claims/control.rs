@@ -154,8 +154,8 @@ mod tests {
         ] {
             let mut verdicts = [refuted("risk", of_risk), refuted("control", of_control)];
             let mut paths = Paths::default();
-            paths.set(of_risk, Value::Count(value));
-            paths.set(of_control, Value::Count(1));
+            paths.set(of_risk, Some(Value::Count(value)));
+            paths.set(of_control, Some(Value::Count(1)));
             apply_controls(&mut verdicts, &claims, &[(&cell, &paths)]);
             assert_eq!(verdicts[0].verdict == Verdict::Refuted, counts, "{of_risk}, {of_control}");
             assert!(verdicts[0].short_reason().contains("`control`"));

@@ -4,7 +4,7 @@
 //! and explains, unless a `blind_spot` of a step could change the verdict. `control` then withdraws the verdicts of systems that failed a control check,
 //! `saturation` those of a machine that was too small, and `cut_short` those of steps that could not run.
 
-mod blind_spot;
+pub(crate) mod blind_spot;
 pub(crate) mod caveats;
 mod cell_events;
 pub mod claim;

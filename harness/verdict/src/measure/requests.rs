@@ -53,6 +53,10 @@ pub struct RequestSummary {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(transform = Measure::Hidden)]
     pub selected: Option<Selected>,
+    /// The pointer of `select`, if it was applied to the body of an error.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Hidden)]
+    pub pointer_in_error: Option<String>,
     /// The lowest number selected from any response.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(transform = Measure::Hidden)]
@@ -154,6 +158,7 @@ fn accumulate(line: AttemptRecord, before: Option<RequestSummary>) -> RequestSum
         response: Summary::default(),
         bytes: line.bytes_in,
         selected: line.selected,
+        pointer_in_error: line.pointer_in_error,
         lowest,
         excerpt: line.excerpt,
         attempts: attempts + 1,
@@ -207,6 +212,7 @@ mod tests {
             bytes_out: 0,
             bytes_in: 7,
             selected,
+            pointer_in_error: None,
             excerpt: String::new(),
         }
     }

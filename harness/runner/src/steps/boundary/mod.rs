@@ -68,11 +68,20 @@ pub async fn run(
         Ok::<Signature, StepError>(kind)
     })
     .await?;
+    let mut results = results(&found, &tried);
+    // A quota or an immutable field rejects each later request, which looks like a limit.
+    if let (Some(accepted), Some(rejected)) = (&results.accepted, &results.refused)
+        && !rejected.names_a_size()
+        && !rejected.is_unrelated_to_content()
+    {
+        let (_, rejected_by) = sender.one(tried.len(), accepted.filler.unwrap_or(0) / copy).await?;
+        results.failed_again = rejected_by.is_some();
+    }
     sender.file.finish()?;
     for range in &found {
         recorder.notice(&format!("{name}: {}", describe(range, copy)));
     }
-    Ok(results(&found, &tried))
+    Ok(results)
 }
 
 fn describe(range: &SizeRange<Signature>, copy: u64) -> String {
@@ -114,7 +123,7 @@ fn results(found: &[SizeRange<Signature>], tried: &BTreeMap<u64, SizedRequest>) 
             layers.entry(layer.name()).or_insert(first.request.bytes_out.into());
         }
     }
-    BoundaryResults { requests: tried.len(), accepted, refused, layers }
+    BoundaryResults { requests: tried.len(), accepted, refused, layers, failed_again: false }
 }
 
 /// Sends and logs the requests of one `boundary` step.

@@ -355,6 +355,7 @@ pub(super) fn record(
         selected: selected
             .zip(step.select.as_ref())
             .map(|(selected, pointer)| api::without_credentials(selected, &request.path, pointer)),
+        pointer_in_error: if response.status >= Some(400) { step.select.clone() } else { None },
         excerpt: response.excerpt.clone(),
     }
 }

@@ -88,6 +88,27 @@ impl Expression {
         &self.reads
     }
 
+    /// Returns true if one of the conditions between `&&` and `||` reads `path`, and nothing of another step.
+    pub(crate) fn compares_within_step(&self, path: &str) -> bool {
+        let logical = [operators::LOGICAL_AND, operators::LOGICAL_OR, operators::LOGICAL_NOT];
+        let step = path.split('.').next();
+        let mut open = vec![self.program.expression()];
+        while let Some(part) = open.pop() {
+            if let Expr::Call(call) = &part.expr
+                && logical.contains(&call.func_name.as_str())
+            {
+                open.extend(&call.args);
+                continue;
+            }
+            let mut reads = BTreeSet::new();
+            collect(part, &Scope::default(), &mut reads);
+            if reads.contains(path) && reads.iter().all(|other| other.split('.').next() == step) {
+                return true;
+            }
+        }
+        false
+    }
+
     /// Returns true if the expression reads at least one measured value. One that does not, such as
     /// `true`, proves nothing.
     pub fn uses_data(&self, paths: &Paths) -> bool {

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use crate::claims::blind_spot::{BlindSpot, deciding};
 use crate::measure::measurements::StepMeasurements;
 use crate::measure::query::expression::{BadExpression, Expression, Truth};
 use crate::measure::query::path::Paths;
@@ -81,7 +82,7 @@ impl Objective {
             Truth::True if ops.ok == 0 => ProbeOutcome::Failed(
                 "no operation was acknowledged".to_owned() + &failures_by_class(probe),
             ),
-            Truth::True if self.condition.uses_data(&paths) => ProbeOutcome::Passed,
+            Truth::True if self.condition.uses_data(&paths) => self.despite_errors(probe, &paths),
             Truth::True => {
                 ProbeOutcome::Invalid("the objective uses no measurement that has data".into())
             }
@@ -91,6 +92,17 @@ impl Objective {
             }
             Truth::Fingerprint(path) => ProbeOutcome::Invalid(format!("{path} is a credential")),
             Truth::Error(problem) => ProbeOutcome::Invalid(problem),
+        }
+    }
+
+    /// Fails a probe that meets the condition only through its errors. They are the system's, so the probe stays valid.
+    fn despite_errors(&self, probe: &StepMeasurements, paths: &Paths) -> ProbeOutcome {
+        let spots = self.condition.reads().iter().flat_map(|path| {
+            BlindSpot::in_probe(path, probe, paths).into_iter().map(|spot| (path.as_str(), spot))
+        });
+        match deciding(spots, paths, |paths| self.condition.evaluate(paths) == Truth::True) {
+            Some((_, spot)) => ProbeOutcome::Failed(spot.why + &failures_by_class(probe)),
+            None => ProbeOutcome::Passed,
         }
     }
 

@@ -174,8 +174,8 @@ impl Paths {
     }
 
     /// Replaces a value, to ask what a claim would say then.
-    pub(crate) fn set(&mut self, path: &str, value: Value) {
-        self.0.insert(path.to_owned(), Some(value));
+    pub(crate) fn set(&mut self, path: &str, value: Option<Value>) {
+        self.0.insert(path.to_owned(), value);
     }
 
     /// Whether `path` names a measurement, with or without a value.

@@ -49,6 +49,7 @@ pub fn expected(case: &Case, history: &[Change]) -> Vec<Count> {
     for step in &case.steps {
         let Some(phases) = alone.get(step.name.as_str()) else { continue };
         counts.extend(of_step(step, phases));
+        counts.extend(watched_events(case, step, phases.during));
         let check = case.steps.iter().rfind(|check| check.options["stored"] == step.name);
         if let Some(check) = check.and_then(|check| alone.get(check.name.as_str())) {
             counts.push(count(
@@ -60,6 +61,23 @@ pub fn expected(case: &Case, history: &[Change]) -> Vec<Count> {
         }
     }
     counts
+}
+
+/// Each change of a load has one event with a delay for each earlier watcher of its object.
+fn watched_events(case: &Case, step: &Step, changes: &[Change]) -> Option<Count> {
+    let earlier = case.steps.iter().take_while(|other| other.name != step.name);
+    let groups = Vec::from_iter(earlier.filter(|other| other.verb == "subscribe"));
+    let is_plain = |group: &&Step| sees_all_objects(&group.options);
+    if !["seed", "load"].contains(&step.verb) || groups.is_empty() || !groups.iter().all(is_plain) {
+        return None;
+    }
+    let events = of_kind(changes, "entity")
+        .flat_map(|change| groups.iter().map(|group| watchers_of(&change.key, &group.options)));
+    Some(count(step, &["watched.received"], &[], events.sum()))
+}
+
+fn sees_all_objects(subscribe: &Value) -> bool {
+    subscribe["client"] != "informer" && subscribe["shares"].is_null()
 }
 
 fn count(step: &Step, added: &[&str], subtracted: &[&str], in_etcd: usize) -> Count {
@@ -123,11 +141,13 @@ fn of_step(step: &Step, phases: &Phases<'_>) -> Vec<Count> {
                 count(step, &["invented"], &[], 0),
             ]
         }
-        "subscribe" if options["client"] != "informer" && options["shares"].is_null() => {
+        "subscribe" if sees_all_objects(options) => {
             let events =
                 of_kind(phases.after, "entity").map(|change| watchers_of(&change.key, options));
+            let events = events.sum();
             vec![
-                count(step, &["delivered"], &[], events.sum()),
+                count(step, &["delivered"], &[], events),
+                count(step, &["lag.count", "unmatched"], &[], events),
                 count(step, &["lost", "duplicated", "pending"], &[], 0),
             ]
         }

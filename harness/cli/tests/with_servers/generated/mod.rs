@@ -5,6 +5,8 @@
 
 mod counts;
 mod history;
+mod permissions;
+mod rules;
 mod steps;
 
 use std::collections::BTreeSet;
@@ -23,9 +25,18 @@ use self::steps::{Case, Objects, Step, any_case, yaml};
 use super::existing::Cluster;
 use crate::common::{Sandbox, is_send_delay, kill, validity_problems};
 
-/// Without `PROPTEST_CASES`, the test runs this many, always the same ones.
 const SEEDED_CASES: u32 = 1;
 const RUN_TIMEOUT: Duration = Duration::from_secs(300);
+
+/// Without `PROPTEST_CASES`, a test runs this many cases, always the same ones.
+fn config(seeded_cases: u32) -> Config {
+    let mut config = Config::default();
+    if std::env::var_os("PROPTEST_CASES").is_none() {
+        config.cases = seeded_cases;
+        config.rng_seed = RngSeed::Fixed(1);
+    }
+    config
+}
 
 /// Combinations that have failed before.
 fn known_cases() -> [Case; 2] {
@@ -52,6 +63,7 @@ fn known_cases() -> [Case; 2] {
     let fans = vec![
         step("listen", "subscribe", "count: 2, client: raw, allNamespaces: true"),
         step("fill", "seed", "count: 6, namespaces: 3"),
+        load("statuses", "resource: status, mix: { patch: 1 }, keys: { of: fill }, namespaces: 3"),
         step(
             "inSpec",
             "contend",
@@ -172,11 +184,7 @@ fn try_case(case: &Case, cluster: &Cluster) -> Result<Vec<String>, String> {
 #[test]
 #[allow(clippy::print_stderr, reason = "a long search shows its progress")]
 fn what_the_dry_run_accepts_runs_and_counts_right() {
-    let mut config = Config::default();
-    if std::env::var_os("PROPTEST_CASES").is_none() {
-        config.cases = SEEDED_CASES;
-        config.rng_seed = RngSeed::Fixed(1);
-    }
+    let config = config(SEEDED_CASES);
     let sandbox = Sandbox::new();
     let cluster = Cluster::start(&sandbox, None);
     cluster.create_default_account();

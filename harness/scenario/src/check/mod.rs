@@ -14,6 +14,7 @@ mod disruption;
 pub mod entity;
 pub mod idle_writes;
 mod installed_crd;
+pub mod list_keys;
 mod memory;
 mod operator;
 pub mod picture;

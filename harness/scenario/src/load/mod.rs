@@ -221,6 +221,7 @@ fn load_with(
     if is_strict {
         remaining.extend(check::direction::warning(&root, &scenario.spec));
         remaining.extend(check::template::problems(&root, &scenario.spec));
+        remaining.extend(check::list_keys::problems(&root, &scenario.spec));
         remaining.extend(check::crd_references::problems(&root, &scenario.spec));
         remaining.extend(check::requests::warnings(&root));
         remaining.extend(check::unwatched::warnings(&root, &scenario.spec));

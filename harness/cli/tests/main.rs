@@ -22,6 +22,7 @@ mod inspect;
 mod language;
 mod links;
 mod open_files;
+mod other_hosts;
 mod publish;
 mod release;
 mod repetition;

@@ -28,6 +28,7 @@ mod scenario_args;
 pub mod schema;
 pub mod start_container;
 pub mod suite;
+mod surroundings;
 pub mod up_down;
 pub mod worker;
 

@@ -11,6 +11,7 @@ use super::client::Client;
 use super::plan::{Plan, PlannedProcess};
 use crate::assets::Component;
 use crate::host::host;
+use crate::process::inherited::go_settings;
 
 #[derive(Deserialize)]
 struct KubernetesVersion {
@@ -64,7 +65,12 @@ fn settings(plan: &Plan<'_>) -> BTreeMap<String, String> {
     let fsync = plan.spec.kine.is_none().then(|| ("etcd fsync".to_owned(), fsync.to_owned()));
     let checks = "round robin; checks /readyz each second, and drops a server after two failures";
     let balancer = plan.spec.load_balancer.then(|| ("load balancer".to_owned(), checks.to_owned()));
-    fsync.into_iter().chain(balancer).chain(plan.spec.features.settings()).collect()
+    fsync
+        .into_iter()
+        .chain(balancer)
+        .chain(plan.spec.features.settings())
+        .chain(go_settings())
+        .collect()
 }
 
 /// Describes for the report how this setup differs from production.

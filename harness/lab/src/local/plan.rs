@@ -13,12 +13,13 @@ use crate::apiserver;
 use crate::assets::{Asset, Assets, Component};
 use crate::disk;
 use crate::process::ChildSpec;
+use crate::process::inherited::PROXY_VARIABLES;
 
-/// The API server requires a Service range, although nothing routes it here.
-const SERVICE_RANGE: &str = "10.0.0.0/24";
+/// The API server calls a webhook at the address of its Service. Outside loopback, that could be another machine's.
+const SERVICE_RANGE: &str = "127.77.0.0/24";
 
 /// The address of the `kubernetes` Service.
-pub(super) const SERVICE_IP: &str = "10.0.0.1";
+pub(super) const SERVICE_IP: &str = "127.77.0.1";
 
 /// The folder of [`apiserver::Features`], as the API server sees it. The real path can be too long
 /// for the address of a socket.
@@ -171,6 +172,9 @@ impl Plan<'_> {
         let log = self.logs.join(format!("{name}.log"));
         let mut child =
             ChildSpec::new(name, &asset.program, log).args(args).dir(self.dir).unannounced();
+        for name in PROXY_VARIABLES {
+            child = child.env_remove(name);
+        }
         if let Some(percent) = self.spec.gc_percent {
             child = child.env("GOGC", percent.to_string());
         }

@@ -31,7 +31,7 @@ pub struct LocalSpec {
     pub controller_manager: Option<ComponentSpec>,
     /// The log folder. Defaults to `logs` in the lab's folder.
     pub logs: Option<PathBuf>,
-    /// `GOGC` of all processes. `None` keeps Go's default, which measurements need.
+    /// `GOGC` of all processes. With `None`, which measurements need, they inherit kab's environment.
     pub gc_percent: Option<u32>,
 }
 

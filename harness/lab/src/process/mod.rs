@@ -7,6 +7,7 @@
 mod account;
 mod child;
 mod id;
+pub mod inherited;
 mod short_pauses;
 mod spawner;
 mod spec;

@@ -27,6 +27,7 @@ pub use postgres::{Postgres, PostgresSpec};
 
 use crate::assets::ServerPrograms;
 use crate::host::host;
+use crate::process::inherited::go_settings;
 use crate::process::{Account, Child, Supervisor};
 use crate::progress::Progress;
 use crate::state::LabDir;
@@ -111,13 +112,14 @@ impl Servers {
         };
         progress.status("PostgreSQL and nats-server are ready");
         let disk = postgres.as_ref().and(spec.postgres.disk);
-        let conditions = Conditions {
+        let mut conditions = Conditions {
             fidelity: fidelity(postgres.is_some(), disk, &reported, (&spec.nats, spec.host)),
             command_lines: command_lines(postgres.as_ref(), &nats),
             assets: assets(programs, postgres.is_some()),
             host: host(postgres.as_ref().map_or(&server_dir, Postgres::data)),
             ..conditions(&reported, nats.settings())
         };
+        conditions.settings.extend(go_settings());
         let data = postgres.iter().map(|postgres| ("postgres", postgres.data().to_owned()));
         Ok(Self {
             data: data.chain([("nats-server", nats.data().to_owned())]).collect(),

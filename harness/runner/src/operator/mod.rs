@@ -17,6 +17,7 @@ use std::time::Duration;
 use kab_backend::deploy::access::write_kubeconfig;
 use kab_cluster::client::connect;
 use kab_evidence::clock::Mono;
+use kab_lab::process::inherited::PROXY_VARIABLES;
 use kab_lab::process::{Child, ChildSpec, ProcessError};
 use kab_scenario::model::{
     Apply, Entity, Manifest, Operator, Outline, ProcessKind, Provider, Spec,
@@ -49,9 +50,6 @@ const ARGS: &str = "{args}";
 
 /// Stands for the namespace of kab's objects.
 const NAMESPACE: &str = "{namespace}";
-
-/// kube-rs and fabric8 apply these to each server, even on loopback. They exist in lower case, too.
-const PROXY_VARIABLES: [&str; 3] = ["HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY"];
 
 /// The operator could not be started.
 #[derive(Debug, thiserror::Error)]
@@ -231,12 +229,11 @@ fn process(
 }
 
 /// Removes the proxy variables that the process would inherit, because no proxy reaches a cluster on
-/// this machine.
+/// this machine. kube-rs and fabric8 apply them even on loopback.
 fn without_proxy(spec: ChildSpec, operator: &Operator, recorder: &CellRecorder<'_>) -> ChildSpec {
-    let names = PROXY_VARIABLES.into_iter().flat_map(|name| [name.to_owned(), name.to_lowercase()]);
     let is_inherited =
-        |name: &String| std::env::var_os(name).is_some() && !operator.env.contains_key(name);
-    let names: Vec<_> = names.filter(is_inherited).collect();
+        |name: &&str| std::env::var_os(name).is_some() && !operator.env.contains_key(*name);
+    let names: Vec<_> = PROXY_VARIABLES.into_iter().filter(is_inherited).collect();
     if !names.is_empty() {
         recorder.warn(format!(
             "the operator starts without {}; if it needs a proxy, set one in `operator.env`",

@@ -17,6 +17,7 @@ mod installed_crd;
 pub mod list_keys;
 mod memory;
 mod operator;
+pub mod other_hosts;
 pub mod picture;
 mod placeholders;
 mod provider;

@@ -3,6 +3,7 @@
 
 pub mod axis;
 mod bare;
+pub mod conversion;
 pub mod files;
 pub mod moved;
 pub mod operator;
@@ -21,5 +22,6 @@ pub(crate) fn normalize(root: &mut Node) {
     lists::unpack(root);
     bare::normalize(root);
     operator::normalize(root);
+    conversion::normalize(root);
     unquoted::normalize(root);
 }

@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use crate::check::entity::manifest_problems;
 use crate::diagnostic::problem::{Problem, Problems};
 use crate::diagnostic::source::{Place, Source};
+use crate::expand::conversion;
 use crate::model::Entity;
 use crate::parse::crd::{choose, clean, definitions};
 use crate::parse::kustomize;
@@ -118,6 +119,9 @@ pub fn draft(
     let name = scenario_name.unwrap_or(&outline.plural).to_owned();
     let mut choice = if several { format!("\n    name: {}", outline.kind) } else { String::new() };
     choice.extend(entity.version.iter().map(|version| format!("\n    version: {version}")));
+    if conversion::has_url(&definition) || operator.is_some_and(|own| !own.manifests.is_empty()) {
+        choice += "\n    skipConversionUrl: true # a conversion webhook with a `url` may be that of production";
+    }
     let (summary, question) = match operator {
         None => (
             "Does the cluster store every KIND and deliver every change?",

@@ -62,6 +62,12 @@ impl Loaded {
             .is_ok_and(|text| built_in::scenarios().any(|(_, built_in)| built_in == text))
     }
 
+    /// Returns a warning for each host outside loopback that the scenario makes the API server call.
+    pub fn calls_to_other_hosts(&self) -> Vec<String> {
+        let warnings = check::other_hosts::warnings(&self.root);
+        warnings.iter().map(|warning| self.credentials.redact_assignments(warning)).collect()
+    }
+
     /// The axis that kab searches, if there is one.
     pub fn searched(&self) -> Option<&AxisSearch> {
         self.axes.iter().find_map(|axis| axis.search.as_ref())

@@ -37,6 +37,10 @@ pub struct Entity {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub version: Option<String>,
+    /// Removes each conversion webhook that has a `url`, from this CRD and from those of the operator. In a
+    /// CRD from a cluster, it can be the one of production [default: false].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub skip_conversion_url: bool,
     /// The object to write, without `apiVersion`, `kind` and `metadata.name`. kab adds these, and
     /// an annotation with the id of the request.
     pub template: Map<String, Value>,

@@ -1,4 +1,4 @@
-//! The tests that start containers. They run one at a time, so `.ci/run` gives them a process of their own.
+//! The tests that start containers. They run one at a time.
 
 mod engine_user;
 mod k3s;

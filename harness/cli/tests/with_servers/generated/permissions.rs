@@ -207,6 +207,9 @@ fn faults(sets: &[RuleSet]) -> Vec<String> {
                 faults.push(format!("missed {question:?} ({verdict}) of {set:?}"));
             }
         }
+        let is_undecided =
+            |line: &&Value| line["step"] == set.name && line["ruling"] == "undecided";
+        faults.extend(lines.iter().filter(is_undecided).map(|line| format!("undecided {line}")));
         let leaks = Vec::from_iter(named.iter().filter(|line| line["leak"].is_string()));
         if let Some(leak) = leaks.get(turn % leaks.len().max(1)) {
             let mut names = set.rules.iter().flat_map(|rule| &rule.names).chain([&""]);

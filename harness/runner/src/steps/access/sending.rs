@@ -9,11 +9,14 @@ use serde_json::Value;
 use super::evaluate::{self, AuthzResult, Leak, Marker, ProbeOutcome};
 use super::identity::Identity;
 use super::probe::{NAMED, Probe};
-use crate::api::{HttpRequest, send};
+use crate::api::{HttpRequest, HttpResponse, send};
 use crate::steps::StepError;
 
 /// Time limit for each request.
 const DEADLINE: Duration = Duration::from_secs(20);
+
+const FIRST_PAUSE: Duration = Duration::from_millis(100);
+const LONGEST_PAUSE: Duration = Duration::from_secs(4);
 
 /// One line of `access.jsonl`: a probe and its outcome.
 #[derive(Default, Serialize)]
@@ -96,10 +99,7 @@ pub async fn send_probe(
         .then(|| if reviewed == Some(false) { AuthzResult::Denied } else { AuthzResult::Allowed });
     let (reviewed, response) = match from_review {
         Some(_) => (None, None),
-        None => (
-            reviewed,
-            Some(send(&identity.client, &build_request(&probe, identity), DEADLINE).await?),
-        ),
+        None => (reviewed, Some(send_despite_throttling(&probe, identity).await?)),
     };
     let (status, body, excerpt) = match response {
         Some(response) => (response.status, response.body, response.excerpt),
@@ -140,6 +140,23 @@ pub async fn send_probe(
         line,
         ProbeOutcome { access, request, is_named, decision, reviewed, markers: found.len(), leak },
     ))
+}
+
+/// The API server loads a custom resource at the first request for it, and until then rejects LISTs and watches with 429.
+async fn send_despite_throttling(
+    probe: &Probe,
+    identity: &Identity,
+) -> Result<HttpResponse, StepError> {
+    let request = build_request(probe, identity);
+    let mut pause = FIRST_PAUSE;
+    loop {
+        let response = send(&identity.client, &request, DEADLINE).await?;
+        if response.status != Some(429) || pause > LONGEST_PAUSE {
+            return Ok(response);
+        }
+        tokio::time::sleep(pause).await;
+        pause *= 2;
+    }
 }
 
 fn build_request(probe: &Probe, identity: &Identity) -> HttpRequest {

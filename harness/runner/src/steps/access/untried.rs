@@ -22,8 +22,8 @@ pub async fn find<'a>(
     outcomes: &[ProbeOutcome],
     intent: &[Permission],
 ) -> Result<BTreeSet<&'a AccessRequest>, StepError> {
-    let not_denied = outcomes.iter().filter(|outcome| outcome.decision != AuthzResult::Denied);
-    let tried: BTreeSet<_> = not_denied.map(|outcome| &outcome.access).collect();
+    let allowed = outcomes.iter().filter(|outcome| outcome.decision == AuthzResult::Allowed);
+    let tried: BTreeSet<_> = allowed.map(|outcome| &outcome.access).collect();
     let open: Vec<_> = grants
         .iter()
         .filter(|grant| !tried.contains(&grant.access) && !covers(intent, &grant.access))

@@ -29,6 +29,7 @@ mod repetition;
 mod rounds;
 mod samples;
 mod terminal;
+mod your_crd;
 mod with_downloads {
     mod duckdb;
     mod prometheus_operator;

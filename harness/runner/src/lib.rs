@@ -46,6 +46,7 @@ pub use environment::kind::spec as kind_spec;
 pub use environment::leftovers::{PendingCleanup, given_servers, server_of};
 pub use environment::requirements::{Launcher, Machine, Requirement};
 pub use environment::shared::SharedCluster;
+pub use environment::size::check_size;
 pub use error::{CellError, RunError};
 pub use kept::keep;
 pub use load::workers::{WorkerError, run_pod_worker, run_process_worker, run_worker_server};

@@ -7,9 +7,10 @@ use crate::check::schema;
 use crate::diagnostic::problem::{Problem, Problems};
 use crate::diagnostic::source::{Place, Source};
 use crate::diagnostic::suggest::suggestion;
+use crate::expand::parameters::is_field;
 use crate::load::{Loaded, load};
 use crate::parse::built_in;
-use crate::parse::catalogue::{self, FOLDER};
+use crate::parse::catalogue::{self, FOLDER, Origin};
 use crate::parse::read::{read, yaml_files};
 use crate::parse::tree::{Data, Node};
 use crate::parse::yaml;
@@ -70,7 +71,9 @@ pub fn load_suite(
     let file = SuiteFile::read(path_or_name)?;
     let (mut runs, mut problems) = (Vec::<SuiteRun>::new(), Vec::new());
     let mut left_out = Vec::<Problem>::new();
-    for Listed { part, name, scenario, sets, rounds, place } in file.list(sets, systems)? {
+    let mut listed = file.list(sets, systems)?;
+    drop_parameters_of_others(&mut listed);
+    for Listed { part, name, scenario, sets, rounds, place } in listed {
         if runs.iter().any(|run| run.name == name) {
             let message = format!("this suite already contains `{name}`");
             problems
@@ -106,6 +109,33 @@ pub fn load_suite(
     }
     Problems::check(problems)?;
     Ok(LoadedSuite { suite, runs, left_out, moved })
+}
+
+/// A parameter applies to the scenarios that have it. If none has it, each reports it as unknown.
+fn drop_parameters_of_others(runs: &mut [Listed]) {
+    let name = |set: &str| set.split('=').next().unwrap_or_default().to_owned();
+    let may_be_parameter = |set: &String| !name(set).contains('.') && !is_field(&name(set));
+    if !runs.iter().flat_map(|run| &run.sets).any(may_be_parameter) {
+        return;
+    }
+    let parameters = Vec::from_iter(runs.iter().map(|run| parameters_of(&run.scenario)));
+    let all = parameters.concat();
+    for (run, own) in runs.iter_mut().zip(&parameters) {
+        run.sets.retain(|set| own.contains(&name(set)) || !all.contains(&name(set)));
+    }
+}
+
+/// Returns nothing if the scenario cannot be read, which loading it then reports.
+fn parameters_of(scenario: &str) -> Vec<String> {
+    let text = match catalogue::find(scenario) {
+        Ok(Origin::File(path)) => read(&path).unwrap_or_default(),
+        Ok(Origin::BuiltIn { text, .. }) => text.to_owned(),
+        Err(_) => String::new(),
+    };
+    let (root, _) = yaml::parse(&Source::new(scenario, text.trim_start_matches('\u{feff}')));
+    let parameters = root.as_ref().and_then(|root| root.at("/spec/parameters"));
+    let entries = parameters.iter().flat_map(|found| found.node.entries());
+    entries.map(|(key, _)| key.name.clone()).collect()
 }
 
 /// Returns the runs of a suite without loading their scenarios, which is much quicker.

@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use kab_scenario::init::{Draft, OperatorOptions, draft};
+use kab_scenario::init::{Draft, Files, OperatorOptions, draft};
 use kab_scenario::model::{SubscribeClient, Verb, Via};
 use kab_scenario::{Loaded, Plan, Style, load, load_text};
 
@@ -217,8 +217,16 @@ fn defaults_and_free_fields_count_as_the_api_server_counts_them() {
 
 /// Runs `kab init` on `text`.
 fn drafted(text: &str, name: Option<&str>) -> Result<Draft, String> {
-    draft("crds.yaml", text.to_owned(), name, None, "crds.yaml", None, &[])
-        .map_err(|p| p.render(Style::Plain))
+    draft(
+        "crds.yaml",
+        text.to_owned(),
+        name,
+        None,
+        Files { crd: "crds.yaml", roles: &[] },
+        None,
+        &[],
+    )
+    .map_err(|p| p.render(Style::Plain))
 }
 
 const TWO: &str = r#"
@@ -420,7 +428,7 @@ fn a_drafted_scenario_can_test_an_operator() {
         TWO.into(),
         Some("Region"),
         Some("regions"),
-        "crds.yaml",
+        Files { crd: "crds.yaml", roles: &[] },
         Some(&tested),
         &[],
     )

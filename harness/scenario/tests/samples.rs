@@ -1,6 +1,6 @@
 //! The scenario of `kab init --sample` writes each field of the sample, or kab names the field.
 
-use kab_scenario::init::{Sample, draft};
+use kab_scenario::init::{Files, Sample, draft};
 use kab_scenario::model::{Resource, Verb};
 use kab_scenario::{ObjectInFile, Style, load_text};
 use proptest::prelude::*;
@@ -47,7 +47,16 @@ fn copy_of(object: &Value, has_subresource: bool) -> (Sample, Value) {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("crd.yaml"), crd.to_string()).unwrap();
     let samples = [ObjectInFile { file: "kite.yaml".to_owned(), object: object.clone() }];
-    let draft = draft("crd.yaml", crd.to_string(), None, None, "crd.yaml", None, &samples).unwrap();
+    let draft = draft(
+        "crd.yaml",
+        crd.to_string(),
+        None,
+        None,
+        Files { crd: "crd.yaml", roles: &[] },
+        None,
+        &samples,
+    )
+    .unwrap();
     let loaded = load_text("kites.yaml", draft.text, Some(folder.path().join("kites.yaml")), &[]);
     let loaded = loaded.unwrap_or_else(|errors| panic!("{}", errors.render(Style::Plain)));
     assert_eq!(loaded.warnings, []);

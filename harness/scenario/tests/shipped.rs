@@ -39,6 +39,7 @@ fn every_risk_has_its_evidence_its_arms_and_a_control() {
         "details",
         "nodes",
         "operator",
+        "your-crd",
         "thresholds",
         "datastores",
         "consistency",
@@ -231,4 +232,17 @@ fn an_unknown_name_suggests_its_family() {
         let error = kab_scenario::load(name, &[]).unwrap_err().render(kab_scenario::Style::Plain);
         assert!(error.contains(&format!("did you mean {meant}?")), "{error}");
     }
+}
+
+#[test]
+fn a_parameter_reaches_the_members_that_have_it_and_has_one_default() {
+    let suite = load_suite("your-crd", &["quota=1GiB".to_owned()], &[]).unwrap();
+    let changed = suite.runs.iter().filter(|run| !run.loaded.sets.is_empty());
+    assert_eq!(Vec::from_iter(changed.map(|run| &run.name)), ["your-crd-etcd"]);
+    let mut defaults = BTreeSet::new();
+    for (name, parameter) in suite.runs.iter().flat_map(|run| &run.loaded.scenario.spec.parameters)
+    {
+        defaults.insert((name, parameter.default.to_string()));
+    }
+    assert_eq!(defaults.len(), 5, "{defaults:?}");
 }

@@ -44,7 +44,7 @@ pub struct Init {
     /// Test your operator, too: the command that starts it, with its arguments.
     #[arg(long, value_name = "COMMAND")]
     pub operator: Option<String>,
-    /// File or folder with the operator's service account and roles; repeatable.
+    /// File or folder with roles and bindings, or with all manifests of the operator; repeatable.
     #[arg(long, value_name = "PATH")]
     pub manifests: Vec<PathBuf>,
     /// Condition on a reconciled object, in CEL [default: from the CRD's schema]
@@ -59,6 +59,7 @@ pub struct Init {
                   kab run quickstart\n  kab run suite:nightly --dry-run\n  kab run ./my-scenario.yaml --seed 7\n  \
                   kab run quickstart --system naive,hardened,conventional\n  \
                   kab run three-backends --repeat 5\n  \
+                  kab run suite:your-crd --crd certificates.yaml --set objects=2000\n  \
                   kab run quickstart --provider kind\n  \
                   kab run quickstart --set steps.write.load.duration=60s --set cluster.etcd.fsync=false"
 )]
@@ -85,6 +86,9 @@ pub struct Run {
     /// Kubebuilder project.
     #[arg(long, value_name = "PATH")]
     pub operator: Option<String>,
+    /// Test the CRD of this scenario (`kab init` writes one), or the only CRD in this file.
+    #[arg(long, value_name = "PATH", conflicts_with = "operator")]
+    pub crd: Option<String>,
     /// Split each load across N processes [default: from the scenario]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=64))]
     pub workers: Option<u32>,

@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use kab_scenario::init::{
-    Draft, OperatorOptions, Sample, StatusLeftOut, draft, has_definition, is_kustomization,
+    Draft, Files, OperatorOptions, Sample, StatusLeftOut, draft, has_definition, is_kustomization,
     kustomized,
 };
+use kab_scenario::model::is_role_or_binding;
 use kab_scenario::{ObjectInFile, Problems, crd_folder, read_objects};
 use serde_json::Value;
 
@@ -31,7 +32,7 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
         text.clone(),
         args.name.as_deref(),
         None,
-        "",
+        Files::default(),
         args.operator.is_some().then(OperatorOptions::default).as_ref(),
         &[],
     );
@@ -66,6 +67,19 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
             "kab found no field of `spec` to change; to test updates, write a change in `entity.patch`"
         );
     }
+    report_wrong_values(&draft);
+    let file = file.display().to_string();
+    let argument = shlex::try_quote(&file).or_exit(Exit::Usage)?;
+    anstream::eprintln!("run it with: kab run {argument}");
+    anstream::eprintln!(
+        "to find where it breaks, use your own numbers in: kab run suite:your-crd --crd {argument} \
+         --set objects=2000 --set watchers=20"
+    );
+    print(&file)?;
+    Ok(Exit::AsExpected)
+}
+
+fn report_wrong_values(draft: &Draft) {
     for field in &draft.unknown {
         anstream::eprintln!("replace the value of `{field}`: the CRD has a pattern for it");
     }
@@ -74,9 +88,6 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
             "the template breaks a rule of the CRD: {rule}; correct it, or use `--sample FILE`"
         );
     }
-    anstream::eprintln!("run it with: kab run {}", file.display());
-    print(&file.display().to_string())?;
-    Ok(Exit::AsExpected)
 }
 
 fn report_missing_sample(project: &Path, draft: &Draft, samples: &[ObjectInFile]) {
@@ -151,6 +162,23 @@ pub fn scenario_for_project(folder: &Path) -> anyhow::Result<(String, PathBuf)> 
     Ok((draft.text, file))
 }
 
+/// Generates a scenario for the only CRD at `path`, like [`scenario_for_project`].
+pub fn scenario_for_crd(path: &Path) -> anyhow::Result<(String, PathBuf)> {
+    let args = Init { file: path.to_owned(), ..Init::default() };
+    let samples = samples(&args)?;
+    let args = resolve_folder(&args)?;
+    let file = PathBuf::from("scenario.yaml");
+    let draft = draft_scenario(&args, read(&args.file)?, &args.file, &file, &samples)?;
+    if !draft.unknown.is_empty() || !draft.broken_rules.is_empty() {
+        anstream::eprintln!(
+            "if the API server rejects the objects, run `kab init {}`, and:",
+            path.display()
+        );
+        report_wrong_values(&draft);
+    }
+    Ok((draft.text, file))
+}
+
 /// Reads the file with the CRD, or builds it with kustomize.
 fn read(file: &Path) -> anyhow::Result<String> {
     let built = kustomized(file).map(|built| built.map(|source| source.text().to_owned()));
@@ -198,17 +226,22 @@ fn draft_scenario(
             "the command after `--operator` is empty or has an open quote; write it as in a shell",
         )
     };
+    let manifests = Vec::from_iter(args.manifests.iter().map(|path| relative(path, file)));
+    if args.operator.is_none() {
+        args.manifests.iter().try_for_each(|path| check_roles(path))?;
+    }
     let operator = args.operator.as_ref().map(words).transpose()?.map(|command| OperatorOptions {
         command,
-        manifests: args.manifests.iter().map(|path| relative(path, file)).collect(),
+        manifests: manifests.clone(),
         ready: args.ready.clone(),
     });
     let (source, name) = (args.file.display().to_string(), args.name.as_deref());
     let scenario_name =
         file.file_stem().and_then(OsStr::to_str).filter(|name| is_scenario_name(name));
     let manifest = relative(manifest, file);
+    let files = Files { crd: &manifest, roles: &manifests };
     let with = |samples| {
-        draft(&source, text.clone(), name, scenario_name, &manifest, operator.as_ref(), samples)
+        draft(&source, text.clone(), name, scenario_name, files, operator.as_ref(), samples)
             .map_err(|problems| rendered(&problems))
     };
     let draft = with(samples)?;
@@ -225,6 +258,18 @@ fn draft_scenario(
     }
     anstream::eprintln!("{problem}; kab makes the template from the schema instead");
     with(&[])
+}
+
+/// Without an operator, kab takes nothing else from `--manifests`.
+fn check_roles(path: &Path) -> anyhow::Result<()> {
+    let found = read_objects(path).map_err(|problems| rendered(&problems))?;
+    if !found.iter().any(|found| is_role_or_binding(&found.object)) {
+        anyhow::bail!(
+            "{} has no role and no binding; name another file after `--manifests`, or add `--operator COMMAND`",
+            path.display()
+        );
+    }
+    Ok(())
 }
 
 fn is_scenario_name(name: &str) -> bool {
@@ -246,9 +291,9 @@ const MANAGER: &str = "bin/manager";
 fn resolve_folder(args: &Init) -> anyhow::Result<Init> {
     let (mut args, folder) = (args.clone(), &args.file);
     let is_project = folder.join(PROJECT).exists();
-    let needs_operator = args.ready.is_some() || !args.manifests.is_empty();
+    let needs_operator = args.ready.is_some();
     if needs_operator && args.operator.is_none() && !is_project {
-        anyhow::bail!("`--ready` and `--manifests` need an operator; add `--operator COMMAND`");
+        anyhow::bail!("`--ready` needs an operator; add `--operator COMMAND`");
     }
     if !folder.is_dir() {
         return Ok(args);

@@ -9,6 +9,7 @@ pub mod clean;
 mod cluster_args;
 pub mod compare;
 pub mod completions;
+mod crd_args;
 mod durations;
 pub mod export;
 mod families;
@@ -29,6 +30,7 @@ pub mod schema;
 pub mod start_container;
 pub mod suite;
 mod surroundings;
+mod tested_crd;
 pub mod up_down;
 pub mod worker;
 

@@ -19,7 +19,7 @@ use kab_verdict::RunOutcome;
 
 use super::assets::finder;
 use super::clean::{clean_after_run, clean_before_run};
-use super::operator_args::with_operator_credentials;
+use super::operator_args::with_own_credentials;
 use super::{block_on, print};
 use crate::args::{AssetArgs, Resume};
 use crate::exit::{Exit, Failure, OrExit};
@@ -156,7 +156,7 @@ pub fn resume_run(
 ) -> Result<Exit, Failure> {
     let asked = ClockAnchor::now();
     let reopened =
-        Reopened::open(&args.run, args.force, with_operator_credentials).or_exit(Exit::Usage)?;
+        Reopened::open(&args.run, args.force, with_own_credentials).or_exit(Exit::Usage)?;
     let out = reopened.folder.path().to_owned();
     let request =
         request(reopened.loaded.clone(), reopened.plan.clone(), out, reuse, &args.assets)?;

@@ -7,6 +7,7 @@ use kab_evidence::credentials::REDACTED;
 use kab_lab::assets::{is_executable, on_path};
 use serde_json::{Value, json};
 
+use super::crd_args::crd_override;
 use super::problem_style;
 
 /// Returns the `--set` arguments that copy the operator and its CRD from the scenario or project `file`.
@@ -42,16 +43,21 @@ pub(super) fn operator_overrides(
     Ok([format!("entity={}", json!(entity)), format!("operator={}", json!(operator))])
 }
 
-/// Returns the stored `sets` of a run with `--operator`, with the credentials from the operator's own file.
-pub(super) fn with_operator_credentials(sets: &[String]) -> Vec<String> {
-    let original = || {
+/// Returns the stored `sets` of a run with `--operator` or `--crd`, with the credentials from that file.
+pub(super) fn with_own_credentials(sets: &[String]) -> Vec<String> {
+    let of_crd = || {
+        let (entity, rest) = sets.split_first().filter(|(entity, _)| entity.contains(REDACTED))?;
+        let stored: Value = serde_json::from_str(entity.strip_prefix("entity=")?).ok()?;
+        Some([&[crd_override(stored["source"].as_str()?).ok()?], rest].concat())
+    };
+    let of_operator = || {
         let [entity, operator, rest @ ..] = sets else { return None };
         let stored: Value = serde_json::from_str(operator.strip_prefix("operator=")?).ok()?;
         let lacks_any = [entity, operator].iter().any(|set| set.contains(REDACTED));
         let file = stored["source"].as_str().filter(|_| lacks_any)?;
         Some([&operator_overrides(file, false).ok()?[..], rest].concat())
     };
-    original().unwrap_or_else(|| sets.to_vec())
+    of_operator().or_else(of_crd).unwrap_or_else(|| sets.to_vec())
 }
 
 /// Checks that the first word of `operator.command` can be executed.

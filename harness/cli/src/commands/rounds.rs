@@ -19,7 +19,7 @@ use super::one_run::{
     InSuite, Reuse, announce, execute, exit_of, failed_before_steps, print_round, print_summary,
     record_exit, request, resume_run, write_reports,
 };
-use super::operator_args::with_operator_credentials;
+use super::operator_args::with_own_credentials;
 use super::print;
 use crate::args::{AssetArgs, Resume, Run};
 use crate::exit::{Exit, Failure, OrExit};
@@ -82,7 +82,7 @@ fn scenario(folder: &RoundsFolder) -> Result<Loaded, Failure> {
     let path = folder.scenario_path();
     let text = fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()));
     let text = text.or_exit(Exit::Usage)?;
-    let sets = with_operator_credentials(&folder.entry.set);
+    let sets = with_own_credentials(&folder.entry.set);
     match kab_scenario::load(&folder.entry.scenario, &sets) {
         Ok(loaded) if loaded.stored().0 == text => Ok(loaded),
         _ => kab_scenario::load_stored(text.clone(), &sets, &sha256(&text)).or_exit(Exit::Usage),

@@ -5,6 +5,7 @@ use kab_scenario::problem::Problem;
 use kab_scenario::suite::PREFIX;
 use kab_scenario::{Loaded, Plan, SuiteRun};
 
+use super::crd_args::crd_override;
 use super::one_run::{Reuse, default_out, start_run, suggest_resume};
 use super::operator_args::operator_overrides;
 use super::requirements::Requirements;
@@ -20,6 +21,9 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
         let runs_its_command =
             !args.dry_run && !args.set.iter().any(|set| set.starts_with("operator"));
         args.set.splice(0..0, operator_overrides(file, runs_its_command).or_exit(Exit::Usage)?);
+    }
+    if let Some(file) = &args.crd {
+        args.set.insert(0, crd_override(file).or_exit(Exit::Usage)?);
     }
     args.set.extend(args.cluster.sets()?);
     args.set.extend(args.servers.sets());
@@ -99,5 +103,6 @@ fn load_and_plan(args: &Run) -> Result<Option<(Loaded, Plan)>, Failure> {
     for cell in plan.cells.iter().filter(|cell| cell.spec.cluster.provider.is_local()) {
         kab_runner::check_cluster(&cell.spec.cluster).or_exit(Exit::Usage)?;
     }
+    kab_runner::check_size(&plan).or_exit(Exit::Environment)?;
     Ok(Some((loaded, plan)))
 }

@@ -24,10 +24,10 @@ use super::one_run::{
     InSuite, Reuse, announce, default_out, exit_of, failed_before_steps, record_exit, report_run,
     resume_run, start_run, suggest_resume,
 };
-use super::operator_args::with_operator_credentials;
+use super::operator_args::with_own_credentials;
 use super::requirements::Requirements;
 use super::scenario_args::{seed, source, with_workers};
-use super::{durations, print, print_problems, rounds};
+use super::{durations, print, print_problems, rounds, tested_crd};
 use crate::args::{AssetArgs, Resume, Run};
 use crate::exit::{Exit, Failure, OrExit};
 use crate::progress::{StderrProgress, is_verbose};
@@ -70,6 +70,10 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         planned.suite.runs.iter().zip(&planned.plans).filter(|(run, _)| run.rounds > 1)
     {
         rounds::check_cluster(&run.name, plan, args)?;
+    }
+    planned.plans.iter().try_for_each(kab_runner::check_size).or_exit(Exit::Environment)?;
+    for note in tested_crd::of(&planned.suite).iter().flat_map(|crd| &crd.notes) {
+        anstream::eprintln!("note: {note}");
     }
     let (metadata, runs) = (&planned.suite.suite.metadata, &planned.suite.runs);
     let names = runs.iter().map(|run| &run.name);
@@ -205,16 +209,19 @@ fn run_all(
 ) -> Result<Vec<Exit>, Failure> {
     let mut exits = Vec::new();
     let reuse = Reuse::for_suite(args.cluster.lab()?);
-    let operators = Vec::from_iter(planned.suite.runs.iter().map(|run| {
+    // If the user's operator or CRD fails before the steps of one run, it would do so in the others, too.
+    let subjects = Vec::from_iter(planned.suite.runs.iter().map(|run| {
         let spec = &run.loaded.scenario.spec;
-        spec.operator.clone().map(|operator| (operator, spec.entity.clone()))
+        let has_crd = spec.entity.as_ref().is_some_and(|entity| entity.source.is_some());
+        (has_crd || spec.operator.is_some()).then(|| (spec.operator.clone(), spec.entity.clone()))
     }));
     let mut broken = Vec::new();
     for (index, (run, plan)) in planned.suite.runs.into_iter().zip(planned.plans).enumerate() {
-        if let Some((_, first)) = broken.iter().find(|(operator, _)| *operator == &operators[index])
-        {
+        if let Some((_, first)) = broken.iter().find(|(subject, _)| *subject == &subjects[index]) {
+            let has_operator = run.loaded.scenario.spec.operator.is_some();
+            let what = if has_operator { "The operator" } else { "The test of this CRD" };
             record.runs[index].not_run =
-                Some(format!("The operator already failed before the first step of {first}."));
+                Some(format!("{what} already failed before the first step of {first}."));
             folder.write_record(record).or_exit(Exit::Environment)?;
             exits.push(Exit::Inconclusive);
             continue;
@@ -233,10 +240,10 @@ fn run_all(
             ),
         };
         if outcome.is_ok()
-            && operators[index].is_some()
+            && subjects[index].is_some()
             && failed_before_steps(&folder.run(&run.name))
         {
-            broken.push((&operators[index], run.name.clone()));
+            broken.push((&subjects[index], run.name.clone()));
         }
         if !record_exit(&run.name, outcome, &mut exits) {
             break;
@@ -299,6 +306,7 @@ pub(super) fn record(suite: &LoadedSuite, began: ClockAnchor, seed: u64) -> Suit
         lacks_baseline: false,
         without_needs: suite.suite.spec.without_needs,
         moved: suite.moved.clone(),
+        crd: tested_crd::of(suite),
         runs: suite.runs.iter().map(|run| entry(run, seed)).collect(),
     }
 }
@@ -366,7 +374,9 @@ fn finish(
         anstream::eprintln!("{AS_EXPECTED}");
     }
     anstream::eprintln!("findings: {}", html.display());
-    if let Some(page) = matrix.published.and(folder.path().parent()) {
+    if matrix.crd.is_none()
+        && let Some(page) = matrix.published.and(folder.path().parent())
+    {
         anstream::eprintln!("your case: {}#case", page.join("published/index.html").display());
     }
     if let Some(reviewed) = &reviewed {
@@ -511,7 +521,7 @@ fn resume_entry(
         return rounds::resume(&Resume { run: path.to_owned(), ..args.clone() });
     }
     let Ok(run) = RunFolder::open(path) else {
-        let loaded = kab_scenario::load(&entry.scenario, &with_operator_credentials(&entry.set))
+        let loaded = kab_scenario::load(&entry.scenario, &with_own_credentials(&entry.set))
             .or_exit(Exit::Usage)?;
         return start_entry(entry, loaded, place, path, reuse, &args.assets);
     };

@@ -28,6 +28,15 @@ pub struct AccessResults {
     /// The first of them, as text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub untried_names: Option<String>,
+    /// With `resources`: the identities that can get, list or watch one of them, as text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub readers: Option<String>,
+    /// Those that can create, update or patch one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub writers: Option<String>,
+    /// Those that can delete one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deleters: Option<String>,
     /// Identities with a leak.
     #[schemars(transform = Measure::Lower)]
     pub leaking: usize,

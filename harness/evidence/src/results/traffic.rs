@@ -27,9 +27,12 @@ pub struct SeedResults {
     /// Objects that a bulk seed stored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub objects: Option<u64>,
-    /// Size and structure of an object of a bulk seed, in the format of the cost model.
+    /// Size and structure of an object of a bulk seed or of the scenario's own kind, in the format of the cost model.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shape: Option<Value>,
+    /// Size of the first object in etcd, if it is of the scenario's own kind.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub object_bytes: Option<u64>,
 }
 
 /// Results of a `copy` step, which fills the database with copies of one stored object.

@@ -39,8 +39,41 @@ pub struct SuiteRecord {
     /// The runs that it leaves to other suites, each with the name of that suite.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub moved: BTreeMap<String, String>,
+    /// The CRD that it describes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub crd: Option<TestedCrd>,
     /// Its runs, in order.
     pub runs: Vec<SuiteEntry>,
+}
+
+/// The CRD that all runs of a suite test, and the user's numbers for it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, rename_all = "camelCase")]
+pub struct TestedCrd {
+    /// Such as `Certificate`.
+    pub kind: String,
+    /// Its API group.
+    pub group: String,
+    /// The number of versions that it serves.
+    pub versions: usize,
+    /// What the reader must know first, in full sentences.
+    pub notes: Vec<String>,
+    /// The parameters of the scenarios.
+    pub parameters: Vec<TestedParameter>,
+}
+
+/// The value of a parameter in a suite.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TestedParameter {
+    /// Its name in `--set`.
+    pub name: String,
+    /// What it means.
+    pub description: String,
+    /// As in `--set`.
+    pub value: String,
+    /// True if the user did not set it.
+    pub is_default: bool,
 }
 
 /// One run of a suite.

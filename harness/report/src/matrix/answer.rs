@@ -11,6 +11,9 @@ const KINE_KEEPS_SEMANTICS: &str = "kine replaces only the store below the API s
 
 impl Matrix {
     pub(super) fn question(&self) -> String {
+        if let Some(crd) = &self.crd {
+            return format!("What did the tests of {} find?", crd.kind);
+        }
         match self.comparisons().next() {
             Some(compared) => compared.question(),
             None if !self.needs.is_empty() => {

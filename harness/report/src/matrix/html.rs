@@ -14,6 +14,9 @@ use crate::{ReportError, costs};
 
 const FILTERS: &str = include_str!("../../templates/matrix.js");
 
+pub(super) const STYLE: &str =
+    concat!(include_str!("../../templates/style.css"), include_str!("../../templates/matrix.css"));
+
 #[derive(Template)]
 #[template(path = "matrix.html")]
 struct FrontPage<'a> {
@@ -45,10 +48,7 @@ pub(super) fn html(matrix: &Matrix) -> Result<String, ReportError> {
         costs: matrix.costs.iter().flat_map(costs::tables).collect(),
         results: calculator::results(matrix),
         systems: prose(&labels::systems(matrix.systems.iter().map(String::as_str))),
-        style: concat!(
-            include_str!("../../templates/style.css"),
-            include_str!("../../templates/matrix.css")
-        ),
+        style: STYLE,
         hash: script_hash(&script),
         script,
     };

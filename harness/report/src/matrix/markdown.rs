@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use kab_evidence::suite::{TestedCrd, TestedParameter};
 use kab_scenario::model::LimitScope;
 use kab_verdict::tone::Tone;
 
@@ -11,6 +12,7 @@ use super::{
 };
 use crate::display::labels::Status;
 use crate::display::markdown::{escape, escape_prose, render};
+use crate::display::prose::prose;
 use crate::needs::{self, Answer, NeedResult};
 use crate::output::markdown::picture;
 use crate::page::PICTURE_FILE;
@@ -23,9 +25,14 @@ pub(super) fn markdown(matrix: &Matrix) -> String {
 fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     writeln!(out, "# kab, suite {}\n\n{}\n", escape(&matrix.suite), escape(&matrix.summary))?;
     writeln!(out, "Started {}. {}.\n", escape(&matrix.began), escape(&matrix.conditions))?;
+    for note in matrix.crd.iter().flat_map(|crd| &crd.notes) {
+        writeln!(out, "{}\n", escape_prose(&prose(note)))?;
+    }
     overview(out, matrix)?;
+    matrix.crd.iter().try_for_each(|crd| tested_crd(out, matrix, crd))?;
     for (_, row) in matrix.overview() {
-        writeln!(out, "## {}", escape(&row.overview_text()))?;
+        writeln!(out, "## {}", escape(&matrix.overview_text(row)))?;
+        row.not_run.iter().try_for_each(|why| writeln!(out, "\n{}", escape_prose(&prose(why))))?;
         let file = format!("{}/{PICTURE_FILE}", row.name);
         row.picture.iter().try_for_each(|shown| picture(out, shown, &file))?;
         writeln!(out)?;
@@ -42,6 +49,16 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     rows.flat_map(|row| [vec![row], matrix.merged_into(row)])
         .flatten()
         .try_for_each(|row| line(out, matrix, row))
+}
+
+fn tested_crd(out: &mut String, matrix: &Matrix, crd: &TestedCrd) -> std::fmt::Result {
+    writeln!(out, "| {} | value | from |\n|---|---|---|", escape(&crd.kind))?;
+    for TestedParameter { name, description, value, is_default } in &crd.parameters {
+        let origin = if *is_default { "default" } else { "`--set`" };
+        writeln!(out, "| {} | `{name}={value}` | {origin} |", escape(description))?;
+    }
+    writeln!(out, "\n[The calculator]({}) predicts other numbers.\n", matrix.calculator_link(crd))?;
+    writeln!(out, "{}\n", escape_prose(&prose(&super::crd::remedy(crd))))
 }
 
 /// Writes the overall answer, and the tables of needs, comparisons and limits that support it.

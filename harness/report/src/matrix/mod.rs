@@ -10,6 +10,7 @@
 
 mod answer;
 pub(crate) mod calculator;
+mod crd;
 mod earlier;
 mod html;
 mod junit;
@@ -28,11 +29,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use kab_evidence::folder::replace;
-use kab_evidence::suite::{SuiteFolder, SuiteRecord};
+use kab_evidence::suite::{SuiteFolder, SuiteRecord, TestedCrd};
 use kab_verdict::cost::CostModel;
 use kab_verdict::results::RunResults;
 use serde::Serialize;
 
+pub use crd::NO_SAMPLE;
 pub use earlier::EarlierRun;
 pub(crate) use html::script_hash;
 use limits::{LIMITS_CAPTION, Limit, LimitGroup};
@@ -59,6 +61,9 @@ pub struct Matrix {
     pub suite: String,
     pub summary: String,
     pub began: String,
+    /// The CRD that the suite describes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub crd: Option<TestedCrd>,
     /// The conditions that all runs share, in a sentence.
     pub conditions: String,
     /// The systems under test, in column order.
@@ -134,6 +139,9 @@ pub fn render_matrix(
     write_file("matrix.md", &markdown::markdown(&matrix))?;
     write_file("method.md", &markdown::method(&matrix))?;
     write_file("junit.xml", &junit::junit(&matrix)?)?;
+    if matrix.crd.is_some() {
+        write_file(crd::CALCULATOR_FILE, &crd::calculator_page(&matrix)?)?;
+    }
     Ok(RenderedMatrix { html: write_file("index.html", &html::html(&matrix)?)?, matrix })
 }
 
@@ -195,6 +203,7 @@ impl Matrix {
             suite: record.suite.clone(),
             summary: record.summary.clone(),
             began: record.began.wall.to_string(),
+            crd: record.crd.clone(),
             conditions: rows().find_map(|row| row.shared_conditions.clone()).unwrap_or_default(),
             systems: systems.into_iter().filter(was_tested).collect(),
             rendered_by: env!("CARGO_PKG_VERSION"),
@@ -226,6 +235,9 @@ impl Matrix {
         ];
         if self.has_register {
             files.push((register::FILE, register::html(&self.answer(), &self.reported_runs())?));
+        }
+        if self.crd.is_some() {
+            files.push((crd::CALCULATOR_FILE, crd::calculator_page(self)?));
         }
         files.extend(readme::files(self));
         if self.has_article {

@@ -3,9 +3,11 @@
 //! A control check is a claim that tests the scenario itself.
 
 use kab_evidence::record::{Conditions, RoundOutcome, RunRecord, RunState, Verdict};
+use kab_evidence::results::SeedResults;
 use kab_evidence::suite::SuiteEntry;
 use kab_scenario::model::{Impact, Severity, Source};
 use kab_verdict::RunOutcome;
+use kab_verdict::cost::Shape;
 use kab_verdict::experiment::{Class, Experiment};
 use kab_verdict::risk::{Risk, SystemFinding};
 use kab_verdict::threshold::Threshold;
@@ -105,6 +107,9 @@ pub struct Row {
     pub finding: Option<Finding>,
     #[serde(skip)]
     pub picture: Option<Picture>,
+    /// What the objects of its `seed` step consist of.
+    #[serde(skip)]
+    pub(super) shape: Option<Shape>,
     /// Conditions that favour a system.
     #[serde(skip)]
     pub bias_warnings: Vec<String>,
@@ -158,6 +163,9 @@ impl Row {
             return Self { not_run: entry.not_run.clone(), ..row };
         };
         row.thresholds.clone_from(thresholds);
+        let mut steps = record.cells.iter().flat_map(|cell| &cell.steps);
+        let shape = steps.find_map(|step| step.results_of::<SeedResults>()?.shape);
+        row.shape = shape.and_then(|shape| Shape::deserialize(shape).ok());
         row.picture = picture.as_ref().and_then(|picture| Picture::deserialize(picture).ok());
         row.state = match &record.state {
             RunState::Complete if record.rounds.contains(&RoundOutcome::Failed) => {

@@ -132,7 +132,9 @@ impl Brief {
 /// Lists the problems that a suite found, the worst first, with the bugs of an operator.
 pub fn problems(matrix: &Matrix) -> String {
     let family = |(family, row): (&str, &matrix::Row)| {
-        coloured(row.status().0, &sanitize(&format!("{family}: {}.", row.overview_text()))) + "\n"
+        let text = matrix.overview_text(row);
+        let line = format!("{family}: {}.", text.trim_end_matches('.'));
+        coloured(row.status().0, &sanitize(&line)) + "\n"
     };
     let mut lines: Vec<_> = matrix.overview().into_iter().map(family).collect();
     if !lines.is_empty() {

@@ -195,8 +195,9 @@ impl Page {
             scenario: record.scenario.name.clone(),
             question: record.scenario.question.clone(),
             answer: answer(evaluation, &claims),
-            reservations: reproduce::changes(record)
+            reservations: reproduce::without_sample(record)
                 .into_iter()
+                .chain(reproduce::changes(record))
                 .chain(caveats::uncounted_rejections(evaluation))
                 .chain(reservations)
                 .chain(evaluation.notes.iter().find(|note| *note == OUTDATED_NOTE).cloned())

@@ -2,6 +2,9 @@
 
 use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::RunRecord;
+use kab_scenario::model::Parameter;
+
+use crate::matrix::NO_SAMPLE;
 
 /// The table of inputs truncates longer settings.
 const MAX_SETTING_CHARS: usize = 100;
@@ -43,10 +46,10 @@ pub(super) fn command(record: &RunRecord) -> String {
     if !record.rounds.is_empty() {
         command.push_str(&format!(" --repeat {}", record.rounds.len()));
     }
-    if scenario.set.iter().any(|set| is_from_operator(set)) {
-        let operator = scenario.set.iter().find_map(|set| set.strip_prefix("operator="));
-        let operator: serde_json::Value =
-            operator.and_then(|json| serde_json::from_str(json).ok()).unwrap_or_default();
+    if let Some(file) = copied(record, "entity")["source"].as_str() {
+        command.push_str(&format!(" --crd {}", shell_quote(file)));
+    } else if scenario.set.iter().any(|set| is_copied(set)) {
+        let operator = copied(record, "operator");
         let file = operator["source"].as_str().unwrap_or("FILE");
         command.push_str(&format!(" --operator {}", shell_quote(file)));
     }
@@ -68,7 +71,7 @@ fn first_seed(record: &RunRecord) -> u64 {
 
 /// Returns the arguments of `--set`, from the command line or from a suite.
 pub(super) fn settings(record: &RunRecord) -> impl Iterator<Item = &String> {
-    record.scenario.set.iter().filter(|set| !is_from_operator(set))
+    record.scenario.set.iter().filter(|set| !is_copied(set))
 }
 
 /// Says what `--set` has changed, because the title and the claims can name values of the unchanged scenario.
@@ -83,8 +86,20 @@ pub(super) fn changes(record: &RunRecord) -> Option<String> {
     (!changes.is_empty()).then(|| format!("This run replaced defaults with `--set`: {changes}. If a text names another value, that is the default."))
 }
 
-/// `--operator` sets two fields, with all manifests.
-fn is_from_operator(set: &str) -> bool {
+/// Warns if `--crd` had no real object to copy.
+pub(super) fn without_sample(record: &RunRecord) -> Option<String> {
+    let entity = copied(record, "entity");
+    (entity["source"].is_string() && entity["sample"].is_null()).then(|| NO_SAMPLE.to_owned())
+}
+
+/// Returns what `--crd` or `--operator` has put into `field`, or null.
+fn copied(record: &RunRecord, field: &str) -> serde_json::Value {
+    let json = Parameter::given(field, &record.scenario.set).unwrap_or_default();
+    serde_json::from_str(json).unwrap_or_default()
+}
+
+/// `--crd` and `--operator` set these fields, with all manifests.
+fn is_copied(set: &str) -> bool {
     set.starts_with("entity={") || set.starts_with("operator={")
 }
 
@@ -98,6 +113,7 @@ pub(super) fn own_cluster_command(record: &RunRecord, tests_operator: bool) -> S
     let takes_operator = tests_operator && (!is_built_in || name.starts_with("operator-"));
     let options = match (takes_operator, existing) {
         (true, _) => " --operator FILE",
+        _ if is_built_in && name.starts_with("your-crd-") => " --crd FILE",
         (false, true) => " --provider existing --context CONTEXT",
         (false, false) => "",
     };

@@ -94,7 +94,7 @@ fn cell(row: &TableRow, shown: &Shown<'_>) -> Option<StepCell> {
 
 fn read(row: &TableRow, value: &str, measured: &CellMeasurements) -> Option<StepCell> {
     let found = outcome(value, measured, row.harm.as_deref() == Some("works")).or_else(|| {
-        let number = Number::at(value, measured)?;
+        let number = Number::at(value, measured)?.with_unit(row.unit);
         let detail = extremes(&number).unwrap_or_default();
         Some(Found { text: rough(&number), detail, number: number.value, ..Found::default() })
     })?;

@@ -100,6 +100,7 @@ impl Publication {
             lacks_baseline: false,
             without_needs: true,
             moved: BTreeMap::new(),
+            crd: None,
             runs: Vec::new(),
         })
     }

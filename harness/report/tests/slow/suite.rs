@@ -118,6 +118,7 @@ pub(crate) fn record(runs: &[&str]) -> SuiteRecord {
         lacks_baseline: false,
         without_needs: false,
         moved: Default::default(),
+        crd: None,
         schema_version: SchemaVersion(1),
         kab_version: "0.1.0".into(),
         suite: "test".into(),

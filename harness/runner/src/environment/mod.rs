@@ -13,6 +13,7 @@ pub mod loopback;
 mod permissions;
 pub mod requirements;
 pub mod shared;
+pub mod size;
 
 use std::path::PathBuf;
 

@@ -9,7 +9,7 @@ use kab_lab::cgroup;
 use kab_lab::disk::{self, ThrottleSupport};
 use kab_lab::engine::Engine;
 use kab_scenario::Plan;
-use kab_scenario::model::{Fault, NodeState, Provider, Verb};
+use kab_scenario::model::{Fault, NodeState, Provider, Step, Verb};
 use kab_scenario::plan::Cell;
 
 use super::binaries::{Wanted, uses_servers};
@@ -78,11 +78,18 @@ impl Machine {
         let cells: Vec<_> = plan.cells.iter().collect();
         let memory = self.available_memory.and_then(|available| missing_memory(&cells, available));
         let disk = self.available_memory.and_then(|available| memory_for_disk(&cells, available));
-        [self.root(&cells), self.engine(&cells), self.go(&cells), memory, disk]
-            .into_iter()
-            .flatten()
-            .chain(self.missing_for_throttle(&cells))
-            .collect()
+        [
+            self.root(&cells),
+            self.engine(&cells),
+            self.go(&cells),
+            memory,
+            disk,
+            missing_roles(&cells),
+        ]
+        .into_iter()
+        .flatten()
+        .chain(self.missing_for_throttle(&cells))
+        .collect()
     }
 
     fn root(&self, cells: &[&Cell]) -> Option<Requirement> {
@@ -198,6 +205,15 @@ fn memory_for_disk(cells: &[&Cell], available: u64) -> Option<Requirement> {
     );
     let need = format!("{} of free memory for its disk", gib(needed));
     Some(Requirement::new(&need, (needed > available).then_some(&*obstacle)))
+}
+
+fn missing_roles(cells: &[&Cell]) -> Option<Requirement> {
+    let uses_roles =
+        |step: &Step| matches!(&step.verb, Verb::Access(access) if access.entity_roles);
+    let cell = cells.iter().find(|cell| cell.spec.steps.iter().any(uses_roles))?;
+    let obstacle = "kab has no such manifest; name your files with `kab init CRD --manifests PATH`, and give \
+                    that scenario to `--crd`";
+    Some(Requirement::new(&cell.spec.entity.as_ref()?.missing_roles()?, Some(obstacle)))
 }
 
 fn gib(bytes: u64) -> String {

@@ -372,6 +372,10 @@ pub enum StepError {
     Container(#[from] kab_lab::container::ContainerError),
     #[error(transparent)]
     System(#[from] kab_backend::deploy::DeployError),
+    #[error(
+        "the API server did not accept {what} of step `{step}`: {why}; check the templates in `entity`"
+    )]
+    NotSeeded { what: &'static str, step: String, status: Option<u16>, why: String },
     #[error("cannot create the counter {name} for the writers: {message}")]
     NoCounter { name: String, message: String },
     #[error("the first requests of the history failed at {0}; check the template and the logs")]
@@ -445,7 +449,8 @@ impl StepError {
                 kube::Error::Api(status) => Some(status.code),
                 _ => None,
             },
-            Self::Apply(apply::ApplyError::Rejected { status, .. }) => *status,
+            Self::Apply(apply::ApplyError::Rejected { status, .. })
+            | Self::NotSeeded { status, .. } => *status,
             _ => None,
         }
     }

@@ -7,8 +7,7 @@ use crate::diagnostic::suggest::{quoted, suggestion};
 use crate::model::{Contend, Entity};
 use crate::parse::tree::Node;
 
-const HELP: &str = "name a field with `type: integer` in the CRD. Without one, `seed` one object, and send it a `load` with \
-                    `mix: {update: 1}` and `retries`; its `retried` and `ops.failed` then show the conflicts";
+const HELP: &str = "name a field with `type: integer` in the CRD, or write `counter: annotation`";
 
 pub(super) fn problem(step: &Node, entity: &Entity) -> Option<Problem> {
     let field = step.at("/counter/field")?.node;
@@ -87,7 +86,7 @@ mod tests {
             ("type: integer, minimum: 3, exclusiveMinimum: true, maximum: 9", "", "starts at 4,"),
             ("type: integer, minimum: 3, maximum: 4, exclusiveMaximum: true", "", "cannot rise"),
             ("type: integer, multipleOf: 5", "", "`multipleOf`"),
-            ("type: array", "", "`retries`"),
+            ("type: array", "", "`counter: annotation`"),
         ] {
             let entity = entity(&format!("level: {{ {schema} }}"), template);
             let step = "strategy: put, writers: [2], for: 10s, bursts: { pause: 1s }, counter: { field: spec.level }";

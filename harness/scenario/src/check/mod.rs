@@ -3,6 +3,7 @@
 //! checks read the syntax tree, so they work even if other parts of the file are invalid.
 
 mod aggregated;
+pub mod bulk;
 mod claim;
 mod counter;
 pub mod crd_references;

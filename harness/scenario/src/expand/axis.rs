@@ -71,7 +71,7 @@ fn amount(node: &Node) -> Option<(u64, String)> {
 }
 
 /// Formats `value` for display; strings have no quotes.
-pub(crate) fn display_value(value: &Value) -> String {
+pub fn display_value(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 

@@ -9,7 +9,9 @@ pub mod moved;
 pub mod operator;
 pub mod parameters;
 pub mod path;
+pub mod references;
 pub mod removed;
+mod text_size;
 mod unquoted;
 
 use crate::parse::tree::Node;
@@ -23,5 +25,6 @@ pub(crate) fn normalize(root: &mut Node) {
     bare::normalize(root);
     operator::normalize(root);
     conversion::normalize(root);
+    text_size::normalize(root);
     unquoted::normalize(root);
 }

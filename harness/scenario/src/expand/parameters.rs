@@ -49,7 +49,7 @@ pub fn apply(root: &mut Node, arguments: &[String]) -> Vec<Problem> {
 }
 
 /// Returns true if `spec` has a field `name`.
-fn is_field(name: &str) -> bool {
+pub fn is_field(name: &str) -> bool {
     let fields = schema().pointer("/$defs/Spec/properties").and_then(Value::as_object);
     fields.is_some_and(|fields| fields.contains_key(name))
 }

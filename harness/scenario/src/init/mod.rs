@@ -17,10 +17,10 @@ use crate::check::entity::manifest_problems;
 use crate::diagnostic::problem::{Problem, Problems};
 use crate::diagnostic::source::{Place, Source};
 use crate::expand::conversion;
-use crate::model::Entity;
+use crate::model::{Entity, is_role_or_binding};
 use crate::parse::crd::{choose, clean, definitions};
 use crate::parse::kustomize;
-use crate::parse::objects::{ObjectInFile, sources};
+use crate::parse::objects::{ObjectInFile, objects, sources};
 use crate::parse::tree::{Data, Node};
 pub use bounds::{ObjectAtBound, objects_at_bounds};
 pub use sample::{Sample, StatusLeftOut};
@@ -56,9 +56,16 @@ pub struct OperatorOptions {
     pub ready: Option<String>,
 }
 
+/// The paths by which a scenario refers to the user's files.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Files<'a> {
+    pub crd: &'a str,
+    /// Further files and folders with roles.
+    pub roles: &'a [String],
+}
+
 /// Generates a scenario for the CRD in `text`, which was read from `file`. `name` selects one of
-/// several CRDs. `scenario_name` defaults to the CRD's plural. `manifest` is the path by which the
-/// scenario refers to the CRD. If `samples` has an object of the CRD, it becomes the template.
+/// several CRDs. `scenario_name` defaults to the CRD's plural. If `samples` has an object of the CRD, it becomes the template.
 ///
 /// # Errors
 /// If the file has no CRD that a current API server accepts, or several and no `name`.
@@ -67,7 +74,7 @@ pub fn draft(
     text: String,
     name: Option<&str>,
     scenario_name: Option<&str>,
-    manifest: &str,
+    files: Files<'_>,
     operator: Option<&OperatorOptions>,
     samples: &[ObjectInFile],
 ) -> Result<Draft, Problems> {
@@ -86,7 +93,7 @@ pub fn draft(
     let sample = sample::choose(&mut entity, samples);
     let empty = json!({});
     let schema = entity.schema().unwrap_or(&empty);
-    let Template { mut object, text_size, unknown, broken_rules } = match sample {
+    let Template { mut object, text_size, real_text_size, unknown, broken_rules } = match sample {
         Some(sample) => template::from_sample(schema, &sample.object),
         None => template::generate(schema),
     };
@@ -115,6 +122,18 @@ pub fn draft(
             indented(&patch)
         );
     }
+    templates += &format!("    textSize: {real_text_size}B # for `--crd`\n");
+    if let Some(sample) = &sample {
+        let file = Path::new(&sample.file).file_name().unwrap_or_default();
+        templates += &format!("    sample: {}\n", json!(file.to_string_lossy()));
+    }
+    let mut roles = files.roles.to_vec();
+    if has_roles(&source) {
+        roles.insert(0, files.crd.to_owned());
+    }
+    if !roles.is_empty() && operator.is_none_or(|own| own.manifests.is_empty()) {
+        templates += &format!("    roles: {} # for `suite:your-crd`\n", json!(roles));
+    }
     let outline = entity.outline();
     let name = scenario_name.unwrap_or(&outline.plural).to_owned();
     let mut choice = if several { format!("\n    name: {}", outline.kind) } else { String::new() };
@@ -125,7 +144,9 @@ pub fn draft(
     let (summary, question) = match operator {
         None => (
             "Does the cluster store every KIND and deliver every change?",
-            "Is every acknowledged KIND stored, and does each watcher receive every change?",
+            "Is every acknowledged KIND stored, and does each watcher receive every change? This small test \
+             leaves out your number of objects, etcd's limits, watch storms, permissions and conflicts. \
+             `suite:your-crd` tests those.",
         ),
         Some(_) => (
             "Does the operator reconcile every KIND, in time and with few requests?",
@@ -136,9 +157,10 @@ pub fn draft(
     let mut values = vec![
         ("SUMMARY", summary.replace("KIND", &outline.kind)),
         ("QUESTION", question.replace("KIND", &outline.kind)),
+        ("  TITLE\n", if operator.is_none() { TITLE } else { "" }.replace("KIND", &outline.kind)),
         ("NAME", name.clone()),
         ("KIND", outline.kind),
-        ("CRD_FILE", json!(manifest).to_string()),
+        ("CRD_FILE", json!(files.crd).to_string()),
         ("CHOICE", choice),
         ("SIZE", format!("{text_size}B")),
         ("    TEMPLATE\n", templates),
@@ -156,6 +178,12 @@ pub fn draft(
     let steps = if operator.is_some() { WITH_OPERATOR } else { WITHOUT_OPERATOR };
     let text = filled(&[SCENARIO, steps].concat(), &values);
     Ok(Draft { name, text, unknown, broken_rules, sample, changes_spec, keeps_content })
+}
+
+fn has_roles(source: &Arc<Source>) -> bool {
+    // Most files have none, and parsing a large one takes seconds.
+    source.text().contains("rbac.authorization.k8s.io/")
+        && objects(source, false).iter().flatten().any(|node| is_role_or_binding(&node.to_json()))
 }
 
 /// Returns false if the API server would prune all that a user can write. Most CRDs keep that in
@@ -226,6 +254,7 @@ kind: Scenario
 metadata:
   name: NAME
   summary: SUMMARY
+  TITLE
 spec:
   question: QUESTION
   systems: [bare] # an API server with your CRD
@@ -235,6 +264,9 @@ spec:
     template:
     TEMPLATE
 "#;
+
+const TITLE: &str = "  title: Under a light load, every KIND is stored and delivered. Size limits, watch storms, \
+                     permissions and conflicts are not tested.\n";
 
 const WITHOUT_OPERATOR: &str = r#"  headline: { what: CPU time of the servers for each request, value: write.cost.cpuPerOp, better: lower }
   steps:

@@ -21,6 +21,9 @@ const OWN_ANNOTATIONS: [&str; 2] =
 /// The size of `{text}` in bytes, unless the CRD has a lower limit, or it replaces a longer text.
 const DEFAULT_TEXT_SIZE: u64 = 1_000;
 
+/// Enough for two writes to differ.
+const MIN_TEXT_SIZE: u64 = 8;
+
 /// A field with a smaller `maxLength` is too short for the payload.
 const MIN_TEXT_LENGTH: u64 = 64;
 
@@ -37,6 +40,8 @@ pub struct Template {
     pub object: Value,
     /// The size of its `{text}` in bytes.
     pub text_size: u64,
+    /// The size with which an object is as large as its sample.
+    pub real_text_size: u64,
     /// Fields for which no valid value was found.
     pub unknown: Vec<String>,
     /// Messages of the validation rules that it breaks.
@@ -59,7 +64,7 @@ pub fn generate(schema: &Value) -> Template {
     let broken_rules = repair(&mut object, schema);
     keep_ranges(&mut object, schema);
     let text_size = text_field(schema, &mut object);
-    Template { object, text_size, unknown, broken_rules }
+    Template { object, text_size, real_text_size: text_size, unknown, broken_rules }
 }
 
 /// Replaces each integer with its range, unless a rule can forbid some of the values.
@@ -108,8 +113,12 @@ pub fn from_sample(schema: &Value, sample: &Value) -> Template {
             *value = json!("{name}");
         }
     }
+    let original = object.clone();
     let text_size = text_field(schema, &mut object);
-    Template { object, text_size, ..Template::default() }
+    let field = TEXT_FIELDS.into_iter().find(|name| object["spec"][name] == "{text}");
+    let replaced = field.and_then(|name| original["spec"][name].as_str()).unwrap_or_default();
+    let real_text_size = MIN_TEXT_SIZE.max(replaced.len() as u64);
+    Template { object, text_size, real_text_size, ..Template::default() }
 }
 
 /// Returns a patch that increases a number in `spec`, if nothing in `spec` changes with each

@@ -15,7 +15,7 @@ use crate::check::{self, schema};
 use crate::diagnostic::problem::{Problem, Problems};
 use crate::diagnostic::source::{Place, Source};
 use crate::expand::axis::{self, AxisSearch, ResolvedAxis, display_value};
-use crate::expand::{files, moved, normalize, parameters, removed};
+use crate::expand::{files, moved, normalize, parameters, references, removed};
 use crate::model::{Remedy, Scenario, System};
 use crate::parse::tree::Node;
 use crate::parse::{built_in, catalogue, read, renamed, yaml};
@@ -191,10 +191,13 @@ fn load_with(
     }
     // `problems` keep kab from reading the file; `rejected` are its reasons not to run it.
     let mut rejected = optional::problems(&root);
+    problems.extend(references::fill_parameters(&mut root, &current_sets));
     if is_strict {
         rejected.extend(check::picture::problems(&root));
     }
+    let written_group = references::group(&root).map(str::to_owned);
     problems.extend(parameters::apply(&mut root, &current_sets));
+    warnings.extend(references::fill_names(&mut root, written_group.as_deref()));
     found.name_axis_values(&mut root, !is_strict);
     rejected.extend(files::names_from_set(&root));
     normalize(&mut root);
@@ -230,6 +233,7 @@ fn load_with(
         remaining.extend(check::list_keys::problems(&root, &scenario.spec));
         remaining.extend(check::crd_references::problems(&root, &scenario.spec));
         remaining.extend(check::requests::warnings(&root));
+        remaining.extend(check::bulk::warnings(&root, &scenario.spec));
         remaining.extend(check::unwatched::warnings(&root, &scenario.spec));
         remaining.extend(check::possible_typos(&root));
         remaining.extend(check::idle_writes::warnings(&root, &scenario.spec));

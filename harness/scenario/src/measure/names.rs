@@ -237,9 +237,9 @@ const LOAD: Kind = Group(&[
     ("rate", LOAD_RATE), ("response", LOAD_RESPONSE), ("service", LOAD_RESPONSE),
     ("kinds", LOAD_KINDS), ("lateness", WATCH_LAG), ("phases", LOAD_PHASES),
     ("delivery", LOAD_DELIVERY), ("watched", LOAD_WATCHED), ("coverage", LOAD_COVERAGE),
-    ("stored", LOAD_STORED), ("deletes", LOAD_DELETES), ("reviews", LOAD_REVIEWS),
-    ("waterfall", LOAD_WATERFALL), ("apiserver", LOAD_APISERVER), ("cost", LOAD_COST),
-    ("retried", Directed(Lower, &Int)), ("server", SERVER),
+    ("stored", LOAD_STORED), ("objectBytes", Directed(Lower, &Bytes)), ("deletes", LOAD_DELETES),
+    ("reviews", LOAD_REVIEWS), ("waterfall", LOAD_WATERFALL), ("apiserver", LOAD_APISERVER),
+    ("cost", LOAD_COST), ("retried", Directed(Lower, &Int)), ("server", SERVER),
 ]);
 const SEARCH_CAPACITY: Kind = Group(&[
     ("passed", Directed(Higher, &Rate)), ("held", Old("passed")),
@@ -313,10 +313,10 @@ const ACCESS_PLANTED: Kind = Group(&[
 const ACCESS: Kind = Group(&[
     ("requests", Int), ("allowed", Int), ("denied", Int), ("undecided", Int),
     ("leaks", Directed(Lower, &Int)), ("untried", Directed(Lower, &Int)), ("untriedNames", Text),
-    ("leaking", Directed(Lower, &Int)), ("proven", Int), ("proof", Text),
-    ("disclosed", Directed(Lower, &Int)), ("workloads", Int), ("existence", Int), ("refused", Int),
-    ("reviews", Int), ("disagreements", Int), ("unavailable", Directed(Lower, &Int)),
-    ("planted", ACCESS_PLANTED), ("surplus", Int),
+    ("readers", Text), ("writers", Text), ("deleters", Text), ("leaking", Directed(Lower, &Int)),
+    ("proven", Int), ("proof", Text), ("disclosed", Directed(Lower, &Int)), ("workloads", Int),
+    ("existence", Int), ("refused", Int), ("reviews", Int), ("disagreements", Int),
+    ("unavailable", Directed(Lower, &Int)), ("planted", ACCESS_PLANTED), ("surplus", Int),
 ]);
 const AUDIT: Kind = Group(&[
     ("cpu", Duration), ("memory", Directed(Lower, &Bytes)), ("requests", Int),

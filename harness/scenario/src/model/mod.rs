@@ -44,7 +44,7 @@ pub use cluster::{
 pub use curve::Curve;
 pub use datastore::Datastore;
 pub use defects::{Defect, Switches};
-pub use entity::{Entity, Outline, placeholder};
+pub use entity::{Entity, Outline, is_role_or_binding, placeholder};
 pub use operator::Operator;
 pub use optional::Optional;
 pub use provider::{KindConfig, Provider};
@@ -303,9 +303,17 @@ pub struct Parameter {
     /// The value without `--set`.
     pub default: serde_json::Value,
     /// The fields that get the value, as paths below `spec`, such as
-    /// `steps.write.load.rate`.
+    /// `steps.write.load.rate`. Claims, the headline and the picture can also compute with it, as `{parameter:NAME}`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(min = 1, max = 100))]
     pub sets: Vec<String>,
+}
+
+impl Parameter {
+    /// Returns the value that the `--set` arguments give the parameter `name`.
+    pub fn given<'a>(name: &str, sets: &'a [String]) -> Option<&'a str> {
+        sets.iter().rev().find_map(|set| set.strip_prefix(name)?.strip_prefix('='))
+    }
 }
 
 /// A statement that kab confirms or refutes.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::HeadlineUnit;
 use super::unit::Span;
 
 /// In `says`, the name of the cell's headline number.
@@ -212,6 +213,10 @@ pub struct TableRow {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub value: Option<String>,
+    /// Unit of arithmetic that gives a duration, a size or a share.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "HeadlineUnit")]
+    pub unit: Option<HeadlineUnit>,
     /// Another `value` for a system or a remedy, by its name.
     #[serde(default, rename = "for", skip_serializing_if = "BTreeMap::is_empty")]
     pub overrides: BTreeMap<String, String>,

@@ -32,7 +32,7 @@ pub struct Headline {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub of: Option<String>,
-    /// Unit of arithmetic over durations or sizes.
+    /// Unit of arithmetic that gives a duration, a size or a share.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "HeadlineUnit")]
     pub unit: Option<HeadlineUnit>,
@@ -73,6 +73,8 @@ pub enum HeadlineUnit {
     Seconds,
     /// A size.
     Bytes,
+    /// A share, where 1 is 100 %.
+    Share,
 }
 
 /// How far the harm of a risk reaches, the worst first.

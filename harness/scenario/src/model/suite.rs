@@ -53,6 +53,9 @@ pub struct SuiteSpec {
     /// Leaves out the table of needs, because the suite tests only a few of them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub without_needs: bool,
+    /// Its scenarios test one CRD, so the front page names that, shows their parameters, and links to the calculator.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub describes_crd: bool,
     /// Other suites, by name or path, whose scenarios this one does not take from the suites that it includes. If a
     /// reference still has one of them, that is no alarm.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

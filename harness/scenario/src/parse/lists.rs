@@ -10,6 +10,7 @@ const OBJECTS: [(&str, &str); 2] = [("access", "objects"), ("apply", "manifests"
 pub fn unpack(root: &mut Node) {
     let Some(spec) = root.get_mut("spec") else { return };
     unpack_in(spec, "operator", "manifests");
+    unpack_in(spec, "entity", "roles");
     let Some(Data::List(steps)) = spec.get_mut("steps").map(|steps| &mut steps.data) else {
         return;
     };

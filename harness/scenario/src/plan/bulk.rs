@@ -3,9 +3,9 @@
 
 use crate::model::cost::format_size;
 use crate::model::provider::Support;
-use crate::model::{Datastore, Spec, System, Verb};
+use crate::model::{Datastore, Entity, Seed, Spec, System, Verb};
 
-/// The minimum size of a Todo in etcd, excluding its message.
+/// The minimum size of an object in etcd, excluding its content.
 const METADATA_BYTES: u64 = 500;
 
 /// Turns `bulk` off if kab cannot write to the database of `system`, so that the plan shows the
@@ -17,9 +17,18 @@ pub(crate) fn disable_if_unsupported(system: System, spec: &mut Spec) {
         || Support::MANAGED.includes(cluster.provider) && is_plain_etcd;
     for step in &mut spec.steps {
         if let Verb::Seed(seed) = &mut step.verb {
-            seed.bulk &= possible;
+            let entity = spec.entity.as_ref();
+            seed.bulk &= possible && entity.and_then(|own| why_no_copies(own, seed)).is_none();
         }
     }
+}
+
+/// Says why copies of the first object cannot stand for the others, as a clause.
+pub(crate) fn why_no_copies(entity: &Entity, seed: &Seed) -> Option<&'static str> {
+    if seed.namespaces.is_some() {
+        return Some("they are in several namespaces");
+    }
+    entity.varies_in_size(seed).then_some("they differ in size")
 }
 
 /// Returns the name of the first bulk step that certainly exceeds etcd's quota, and an error
@@ -28,7 +37,9 @@ pub(crate) fn over_quota(system: System, spec: &Spec) -> Option<(&str, String)> 
     let quota = spec.cluster.etcd.quota;
     spec.steps.iter().find_map(|step| {
         let Verb::Seed(seed) = &step.verb else { return None };
-        let bytes = step.verb.cost().bytes.saturating_add(seed.count * METADATA_BYTES);
+        let template = spec.entity.as_ref().map(|own| own.smallest_object(seed).to_string().len());
+        let each = METADATA_BYTES + template.unwrap_or(0) as u64;
+        let bytes = step.verb.cost().bytes.saturating_add(seed.count * each);
         (seed.bulk && system != System::Conventional && bytes > quota.get()).then(|| {
             let why = format!(
                 "the objects need at least {} in etcd, whose quota is {quota}; use fewer or smaller \

@@ -302,15 +302,12 @@ fn parameters(out: &mut String, spec: &Spec, sets: &[String]) -> std::fmt::Resul
         return Ok(());
     }
     writeln!(out, "\nparameters (to change one: --set NAME=VALUE)")?;
-    let set = |name: &str| {
-        let value = |set: &String| Some(set.strip_prefix(name)?.strip_prefix('=')?.to_owned());
-        sets.iter().rev().find_map(value)
-    };
     let rows: Vec<_> = spec
         .parameters
         .iter()
         .map(|(name, parameter)| {
-            let value = set(name).unwrap_or_else(|| display_value(&parameter.default));
+            let given = crate::model::Parameter::given(name, sets);
+            let value = given.map_or_else(|| display_value(&parameter.default), str::to_owned);
             (format!("{name}={value}"), &parameter.description)
         })
         .collect();

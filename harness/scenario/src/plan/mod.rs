@@ -4,7 +4,7 @@
 //! `naive` is the system under test with known defects.
 
 pub(crate) mod aggregation;
-mod bulk;
+pub(crate) mod bulk;
 pub mod describe;
 mod namespaces;
 mod sharing;
@@ -127,6 +127,7 @@ impl Plan {
                     spec.entity = None;
                     spec.operator = None;
                 }
+                add_entity_roles(&mut spec);
                 aggregation::enable_if_needed(&mut spec);
                 bulk::disable_if_unsupported(system, &mut spec);
                 let missing = targets::missing(system, &spec)
@@ -206,6 +207,17 @@ impl Plan {
                 || cell.system.to_string() == system && others(&cell.axes) == others(axes);
             cell.id == id || searched.is_some() && is_like()
         })
+    }
+}
+
+fn add_entity_roles(spec: &mut Spec) {
+    let Some(entity) = &spec.entity else { return };
+    for step in &mut spec.steps {
+        if let Verb::Access(access) = &mut step.verb
+            && access.entity_roles
+        {
+            access.add_roles(&entity.roles);
+        }
     }
 }
 

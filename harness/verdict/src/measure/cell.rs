@@ -6,7 +6,7 @@ use kab_evidence::join::{Joined, StoredOps, Trace, read_store};
 use kab_evidence::jsonl::JsonlError;
 use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::{CellRecord, StepRecord};
-use kab_evidence::results::{ApplyResults, LoadResults};
+use kab_evidence::results::{ApplyResults, LoadResults, SeedResults};
 use kab_scenario::model::System;
 
 use crate::measure::measurements::{
@@ -224,6 +224,7 @@ fn measure_step(
             failing_for: outcome::failing_for(traces.clone()),
             classes: outcome::classes(joined, traces.clone()),
             media: step.and_then(|step| step.results_of::<LoadResults>()?.media),
+            object_bytes: step.and_then(|step| step.results_of::<SeedResults>()?.object_bytes),
             rate: outcome::rate(traces.clone(), step).filter(|_| scheduled),
             response,
             service,

@@ -193,6 +193,10 @@ pub struct StepMeasurements {
     /// Comparison of the operation log with the store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stored: Option<Stored>,
+    /// Size of the first object in etcd; only for a `seed` step with the scenario's own kind.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
+    pub object_bytes: Option<u64>,
     /// Deletes and their notifications; only for steps that delete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deletes: Option<Deletes>,

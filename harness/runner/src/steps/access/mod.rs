@@ -10,6 +10,7 @@ mod defaults;
 mod evaluate;
 mod fixtures;
 mod grants;
+mod holders;
 mod identity;
 mod impersonation;
 mod kinds;
@@ -140,6 +141,9 @@ pub async fn run(
     let found = AccessResults {
         untried: untried.len(),
         untried_names: untried::describe(&untried),
+        readers: holders::describe(holders::READ, &outcomes, step),
+        writers: holders::describe(holders::WRITE, &outcomes, step),
+        deleters: holders::describe(holders::DELETE, &outcomes, step),
         ..evaluate::count(&outcomes, step, apis.unavailable.len())
     };
     if let (0, Some(names)) = (found.leaks, &found.untried_names) {
@@ -222,6 +226,7 @@ async fn with_placeholders_filled(step: &Access, system: &System, workload: &Wor
     let objects: Vec<Value> = step.objects.iter().map(|of| map_strings(of, &fill)).collect();
     Access {
         objects,
+        entity_roles: step.entity_roles,
         identities: texts(&step.identities),
         namespaces: texts(&step.namespaces),
         resources: step.resources.clone(),

@@ -241,7 +241,8 @@ async fn round(
     recorder.notice(&summary(name, &round));
     let invalid: Vec<_> =
         attempts.iter().filter(|attempt| attempt.outcome == Class::Invalid).collect();
-    if let (Some(first), Counter::Field(_)) = (invalid.first(), &step.counter) {
+    if let (Some(first), Counter::Field(_) | Counter::Annotation) = (invalid.first(), &step.counter)
+    {
         recorder.warn(format!(
             "step {name:?}: the API server rejected {} as invalid, which lowers the rates of this round: {}",
             counted(invalid.len() as u64, "attempt"),

@@ -1,5 +1,5 @@
 //! The counters of a `contend` step as Kubernetes objects. The value is in the message of a Todo,
-//! an entry of a ConfigMap, or any field of the scenario's own entity.
+//! an entry of a ConfigMap, or an annotation or any field of the scenario's own entity.
 
 use std::time::Duration;
 
@@ -29,6 +29,9 @@ const TEST_FAILED: &str = "the server rejected our request due to an error in ou
 
 /// The text in the template of the scenario's own entity.
 const TEXT: &str = "counter";
+
+/// The name has no dot, because dots separate the fields of this path.
+const ANNOTATION: &str = "metadata.annotations.kab-counter";
 
 pub struct Objects {
     client: Client,
@@ -68,6 +71,7 @@ impl Kind {
         };
         let (rest, field) = match (counter, custom) {
             (Counter::Field(field), Some(custom)) => (custom.clone(), field.as_str()),
+            (Counter::Annotation, Some(custom)) => (custom.clone(), ANNOTATION),
             (Counter::ConfigMap, _) => (known("", "v1", "ConfigMap", "configmaps"), "data.n"),
             _ => {
                 let mut todo = known(GROUP, VERSION, KIND, PLURAL);
@@ -93,6 +97,10 @@ impl Kind {
     /// The suffix of the object's path for writing the counter.
     fn subresource(&self) -> &'static str {
         if self.is_in_status() && !self.rest.status_is_field { "/status" } else { "" }
+    }
+
+    fn is_in_metadata(&self) -> bool {
+        self.field.starts_with("/metadata/")
     }
 
     fn is_in_status(&self) -> bool {
@@ -182,7 +190,16 @@ impl Objects {
             let object = self.kind.object(name, self.kind.rest.example(name, TEXT));
             self.applied(name, self.apply(name, "", 0, false, &object)).await?;
         }
-        self.applied(name, self.count(name, 0, false, 0)).await
+        self.applied(name, self.count(name, 0, false, 0)).await?;
+        // A large status makes each update slower, and so conflicts more likely.
+        let entity = &self.kind.rest;
+        if self.kind.is_in_metadata() && !entity.status.is_empty() {
+            let status = json!({ "status": entity.of_status().example(name, TEXT)["status"] });
+            let path = if entity.status_is_field { name } else { &format!("{name}/status") };
+            let patch = self.build_request("PATCH", path, "application/merge-patch+json", &status);
+            self.applied(name, patch).await?;
+        }
+        Ok(())
     }
 
     async fn applied(&self, name: &str, request: HttpRequest) -> Result<(), StepError> {
@@ -335,8 +352,8 @@ impl Objects {
         let Ok(object) = parse_json(&response.body) else {
             return Ok((None, None));
         };
-        // Status updates do not increase the generation.
-        let counts = self.kind.subresource().is_empty();
+        // Updates of the status or the metadata do not increase the generation.
+        let counts = self.kind.subresource().is_empty() && !self.kind.is_in_metadata();
         let generation = object.pointer("/metadata/generation").and_then(Value::as_u64);
         let generation = generation.filter(|_| counts);
         Ok((self.kind.value(&object), generation.map(|generation| generation.saturating_sub(1))))

@@ -42,6 +42,10 @@ pub enum BulkError {
          raise the quota with `--set cluster.etcd.quota=SIZE`"
     )]
     Quota,
+    #[error(
+        "the API server does not store these objects as JSON, so kab cannot copy them; remove `bulk`"
+    )]
+    NotJson,
 }
 
 /// Writes all Todos of `work` but the first.
@@ -112,6 +116,13 @@ async fn into_etcd(
         object["spec"] = spec(todo);
         (format!("{folder}/{}", work.todos.code(index)), format!("{object}\n").into_bytes())
     });
+    store(entries, etcd).await
+}
+
+pub(super) async fn store(
+    entries: impl Iterator<Item = (String, Vec<u8>)>,
+    etcd: &Etcd,
+) -> Result<(), StepError> {
     etcd.store_values(entries).await.map_err(|error| {
         match error.to_string().contains("database space exceeded") {
             true => BulkError::Quota.into(),

@@ -1,6 +1,7 @@
 //! `seed`: creates the entities that later steps work on.
 
 mod bulk;
+mod entity;
 mod shares;
 
 use std::num::NonZeroU32;
@@ -10,6 +11,7 @@ use kab_evidence::tenant;
 use kab_load::{SeedSpec, seed};
 use kab_scenario::describe::counted;
 use kab_scenario::model::Seed;
+use kab_verdict::cost::Shape;
 use serde_json::json;
 
 pub use bulk::BulkError;
@@ -52,7 +54,14 @@ pub async fn run(
     };
     let summary = seed(&spec, &recorder.oplog, stop.wait()).await?;
     let mut created = summary.outcomes.ok;
-    if step.bulk {
+    let mut first = None;
+    if step.resource.is_entity() && system.entity.is_some() {
+        let objects = entity::Objects { name, step, work: &spec.work, cluster, system, workload };
+        if let Some(stored) = stop.interrupt(objects.complete(created)).await.transpose()? {
+            first = stored;
+            created = step.count;
+        }
+    } else if step.bulk {
         tokio::select! {
             biased;
             () = stop.wait() => {}
@@ -69,7 +78,11 @@ pub async fn run(
     }
     recorder.notice(&format!("{} created", counted(created, "object")));
     // The cost model covers only Kubernetes.
-    let has_shape = step.bulk && system.read().await.database().is_none();
+    let is_in_etcd = system.read().await.database().is_none();
+    let shape = match &first {
+        Some(stored) => serde_json::from_slice(stored).ok().map(|object| Shape::of(&object)),
+        None => (step.bulk && is_in_etcd).then(|| bulk::shape(&spec.work)),
+    };
     if step.resource.is_entity() {
         workload.subscriptions.acknowledge(summary.acked.iter().map(|&op| {
             let number = op.number().wrapping_sub(spec.work.first_sequence);
@@ -83,6 +96,7 @@ pub async fn run(
         resource: other_resource(step.resource),
         namespaces: step.namespaces,
         objects: step.bulk.then_some(created),
-        shape: has_shape.then(|| json!(bulk::shape(&spec.work))),
+        shape: shape.map(|shape| json!(shape)),
+        object_bytes: first.map(|stored| stored.len() as u64),
     })
 }

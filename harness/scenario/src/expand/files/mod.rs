@@ -11,6 +11,7 @@ use serde_json::json;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
 use crate::expand::parameters;
+use crate::model::is_role_or_binding;
 use crate::parse::built_in;
 use crate::parse::crd::{choose, clean, definitions, definitions_in_folder};
 use crate::parse::objects::{NO_SUBFOLDERS, objects, sources};
@@ -28,6 +29,8 @@ enum Content {
     Definition,
     /// Manifests to apply; also a folder of them.
     Objects,
+    /// Manifests of which only the roles and bindings count.
+    Roles,
     /// Rates over time, as CSV.
     Series,
 }
@@ -107,6 +110,8 @@ fn file_references(root: &Node) -> Vec<(String, Content)> {
         );
     }
     all.extend(manifest_pointers(root, "/spec/operator/manifests".to_owned()));
+    let roles = manifest_pointers(root, "/spec/entity/roles".to_owned());
+    all.extend(roles.map(|(pointer, _)| (pointer, Content::Roles)));
     for (index, remedy) in root.items_at("/spec/remedies").iter().enumerate() {
         for (key, _) in remedy.entries_of("set") {
             let pointer = format!("/spec/remedies/{index}/set/{}", key.name);
@@ -152,17 +157,17 @@ fn contents(
             (Content::Definition, Some([source])) => {
                 return definition(root, slot, definitions(source)?);
             }
-            (Content::Objects, Some(sources)) => {
+            (Content::Objects | Content::Roles, Some(sources)) => {
                 let found: Result<Vec<_>, _> =
                     sources.iter().map(|source| objects(source, false)).collect();
-                return Ok(list(&found?.concat(), &place));
+                return Ok(list(&found?.concat(), content, &place));
             }
             _ => {}
         }
         let message = "this scenario was not read from a folder, so kab cannot find the file";
         let help = match content {
             Content::Definition => "write the whole CRD under `manifest`",
-            Content::Objects => "write the whole object here",
+            Content::Objects | Content::Roles => "write the whole object here",
             Content::Series => "write the points of the series here",
         };
         return Err(vec![Problem::new(place, message).help(help)]);
@@ -190,7 +195,7 @@ fn contents(
             }
             definition(root, slot, found)
         }
-        Content::Objects => {
+        Content::Objects | Content::Roles => {
             let mut found = Vec::new();
             for name in moved::current_names(name, |name| folder.join(name).exists()) {
                 for source in sources(&folder.join(name)).map_err(unreadable)? {
@@ -200,7 +205,7 @@ fn contents(
             if found.is_empty() {
                 return Err(none_in_folder("there are no manifests in this folder"));
             }
-            Ok(list(&found, &place))
+            Ok(list(&found, content, &place))
         }
         Content::Series => {
             let replay = pointer.strip_suffix("/series").and_then(|replay| root.at(replay));
@@ -212,8 +217,11 @@ fn contents(
     }
 }
 
-fn list(objects: &[Node], place: &Place) -> Node {
-    let items: Vec<_> = objects.iter().map(Node::to_json).collect();
+fn list(objects: &[Node], content: Content, place: &Place) -> Node {
+    let mut items: Vec<_> = objects.iter().map(Node::to_json).collect();
+    if content == Content::Roles {
+        items.retain(is_role_or_binding);
+    }
     Node::from_json(&json!({ "apiVersion": "v1", "kind": "List", "items": items }), place)
 }
 

@@ -7,6 +7,8 @@
 mod counter;
 pub mod placeholder;
 mod reconciled;
+mod roles;
+mod size;
 mod status;
 
 use std::collections::BTreeMap;
@@ -14,6 +16,9 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
+
+use crate::model::unit::Bytes;
+pub use roles::is_role_or_binding;
 
 /// Your own custom resource, and the content of each object.
 ///
@@ -41,6 +46,10 @@ pub struct Entity {
     /// CRD from a cluster, it can be the one of production [default: false].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub skip_conversion_url: bool,
+    /// Removes any conversion webhook from this CRD, and makes `version` the stored one. `--crd` sets it
+    /// [default: false].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub skip_conversion: bool,
     /// The object to write, without `apiVersion`, `kind` and `metadata.name`. kab adds these, and
     /// an annotation with the id of the request.
     pub template: Map<String, Value>,
@@ -52,6 +61,22 @@ pub struct Entity {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "BTreeMap<String, Value>")]
     pub status: Option<Map<String, Value>>,
+    /// Size of `{text}` in each `seed` and `load` step that has no `payload` [default: 256B].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Bytes")]
+    pub text_size: Option<Bytes>,
+    /// The real object that `template` is a copy of. Without it, the reports of `--crd` warn that real objects are larger.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub sample: Option<String>,
+    /// Roles and bindings for an `access` step with `entityRoles`, or files and folders with them. kab ignores all
+    /// other objects in these files.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub roles: Vec<Value>,
+    /// The argument of `--crd`, for the command that repeats the run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub source: Option<String>,
 }
 
 /// The API coordinates and templates of an entity: all that a client needs to read and write its
@@ -92,6 +117,12 @@ impl Entity {
 
     pub fn has_status_subresource(&self) -> bool {
         self.written_version().is_some_and(status::has_subresource)
+    }
+
+    /// The API server keeps each object in memory once for each of them.
+    pub fn served_versions(&self) -> usize {
+        let versions = self.manifest["spec"]["versions"].as_array().into_iter().flatten();
+        versions.filter(|version| version["served"] == true).count()
     }
 
     fn written_version(&self) -> Option<&Value> {

@@ -32,6 +32,10 @@ pub struct Access {
     /// until new kinds are served, and aggregated ClusterRoles have their rules.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub objects: Vec<Value>,
+    /// Also applies `entity.roles`, and tests the accounts and namespaces that they name. Whatever these accounts may do
+    /// is intended, unless a binding is for all users or all service accounts [default: false].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub entity_roles: bool,
     /// Accounts to test: service accounts as `namespace/name`, users as `user:jane`, members
     /// of a group as `group:developers`. kab creates missing service accounts, with only the
     /// permissions from `objects`.
@@ -178,7 +182,8 @@ impl Action for Access {
             _ => self.resources.join(", "),
         };
         let (identities, namespaces) = (self.identities.join(", "), self.namespaces.join(", "));
-        format!("try all verbs as {identities}, in {namespaces}, on {of}")
+        let others = if self.entity_roles { " and the accounts in `entity.roles`" } else { "" };
+        format!("try all verbs as {identities}{others}, in {namespaces}, on {of}")
     }
 
     fn cost(&self) -> Cost {
@@ -191,10 +196,18 @@ impl Action for Access {
         Cost { requests: requests * places as u64, ..Cost::between(time, time.saturating_mul(10)) }
     }
 
-    fn problems(step: &Node, _: &Context<'_>) -> Vec<Problem> {
-        let items = |key: &str| step.items_of(key);
-        let unknown = items("identities").iter().filter_map(unknown_identity);
-        unknown.chain(items("objects").iter().filter_map(incomplete)).collect()
+    fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
+        let unknown = step.items_of("identities").iter().filter_map(unknown_identity);
+        let mut problems = Vec::from_iter(unknown);
+        problems.extend(step.items_of("objects").iter().filter_map(incomplete));
+        if let Some(flag) = step.get("entityRoles").filter(|flag| flag.to_json() == true) {
+            problems.extend(context.spec.items_at("/entity/roles").iter().filter_map(incomplete));
+            if context.spec.get("entity").is_none() {
+                let help = "add `entity` with your CRD, or list the roles in `objects`";
+                problems.push(flag.problem("this scenario has no `entity`").help(help));
+            }
+        }
+        problems
     }
 }
 

@@ -173,6 +173,8 @@ pub enum Counter {
     Todo,
     /// A ConfigMap, a built-in kind without validation.
     ConfigMap,
+    /// An annotation of your own objects, which works with any CRD.
+    Annotation,
     /// An integer field of your own objects: `{field: spec.replicas}`, or `{field: status.replicas}` in the
     /// status subresource.
     Field(String),
@@ -217,6 +219,7 @@ impl Action for Contend {
         let place = match &self.counter {
             Counter::Todo => String::new(),
             Counter::ConfigMap => " (ConfigMap)".to_owned(),
+            Counter::Annotation => " in an annotation".to_owned(),
             Counter::Field(field) => format!(" in {field}"),
         };
         let bursts = if self.bursts.is_some() { ", in bursts" } else { "" };
@@ -296,7 +299,7 @@ fn wrong_counter(step: &Node, context: &Context<'_>) -> Option<Problem> {
     let counter = step.get("counter");
     let field = counter.and_then(|counter| counter.get("field"));
     let has_entity = context.spec.get("entity").is_some();
-    let help = "write a field of your objects, such as `counter: {field: spec.replicas}`";
+    let help = "write a field of your objects, such as `counter: {field: spec.replicas}`, or `counter: annotation`";
     match field {
         Some(field) if !has_entity => {
             let message = "only your own objects have this field";
@@ -307,6 +310,10 @@ fn wrong_counter(step: &Node, context: &Context<'_>) -> Option<Problem> {
             let known = path.starts_with("spec.") || path.starts_with("status.");
             let message = "the path of the field must start with `spec.` or `status.`";
             (!known).then(|| field.problem(message).help(help))
+        }
+        None if !has_entity && step.text_at("counter") == Some("annotation") => {
+            let problem = counter?.problem("this counter is for your own objects");
+            Some(problem.help("add `entity` with your CRD"))
         }
         None if has_entity && counter.is_none_or(|counter| counter.text() == Some("todo")) => {
             let place = counter.map_or_else(|| step.head(), Node::head);

@@ -44,11 +44,14 @@ pub struct Seed {
     /// notifications.
     #[serde(default, skip_serializing_if = "Resource::is_entity")]
     pub resource: Resource,
-    /// Creates only the first Todo through the gateway, and writes the others directly into etcd or
+    /// Creates only the first object with a request, and writes the others directly into etcd or
     /// PostgreSQL: thousands per second. The step measures only the first. With another provider or
-    /// datastore, or with encryption, kab creates all custom resources through the gateway.
+    /// datastore, or with encryption, kab creates all custom resources with requests.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub bulk: bool,
+    /// Also writes `entity.status` to each object, if your entity has one [default: false].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub with_status: bool,
     /// Divides the Todos into this many shares, for watchers with the same `shares`; with `bulk`. Each gets its share
     /// as the label `kab.dev/share`.
     #[serde(default = "one", skip_serializing_if = "is_one")]
@@ -98,14 +101,15 @@ impl Action for Seed {
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
         let problems = load::bad_sizes(step).into_iter().chain(load::status(step, context.spec));
         let problems = problems.chain(load::bad_records(step)).chain(bad_bulk(step, context));
-        problems.chain(shares_without_bulk(step)).collect()
+        problems.chain(bad_shares(step, context)).collect()
     }
 }
 
-fn shares_without_bulk(step: &Node) -> Option<Problem> {
+fn bad_shares(step: &Node, context: &Context<'_>) -> Option<Problem> {
     let shares = step.get("shares").filter(|shares| shares.count() > Some(1))?;
-    step.get("bulk").is_none_or(|bulk| bulk.to_json() != true).then(|| {
-        shares.problem("`shares` needs `bulk: true`").help(
+    let is_bulk = step.get("bulk").is_some_and(|bulk| bulk.to_json() == true);
+    (!is_bulk || context.spec.get("entity").is_some()).then(|| {
+        shares.problem("`shares` needs `bulk: true`, and Todos").help(
             "for your own CRD, put a label into its template, and give the watchers a `selector`",
         )
     })
@@ -113,13 +117,16 @@ fn shares_without_bulk(step: &Node) -> Option<Problem> {
 
 fn bad_bulk(step: &Node, context: &Context<'_>) -> Option<Problem> {
     let bulk = step.get("bulk").filter(|bulk| bulk.to_json() == true)?;
-    if load::resource(step) != "entity" || context.spec.get("entity").is_some() {
-        let problem = bulk.problem("`bulk` supports only Todos");
-        return Some(problem.help("for other objects, use a `copy` step"));
+    if load::resource(step) != "entity" {
+        let problem = bulk.problem("`bulk` supports only Todos and the objects of `entity`");
+        return Some(problem.help("for built-in kinds, use a `copy` step"));
     }
     if context.earlier.iter().any(|step| step.is(&[VerbKind::Subscribe])) {
         let problem = bulk.problem("`bulk` must run before all subscribers");
-        return Some(problem.help("move this step up: NATS does not announce these objects"));
+        return Some(problem.help("move this step up: subscribers can miss these objects"));
+    }
+    if context.spec.get("entity").is_some() {
+        return None;
     }
     let size = step.get("payload")?.get("size")?;
     let bytes: Bytes = serde_json::from_value(size.to_json()).ok()?;

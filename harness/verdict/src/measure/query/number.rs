@@ -64,15 +64,7 @@ impl Number {
         }
         let path = headline.value_for(&of.system, remedy_of(axes));
         let paths = Paths::named_in(of, &[path, headline.of.as_deref().unwrap_or_default()]);
-        let mut number = Self::in_paths(&paths, path, of)?;
-        if let Some((unit, value)) = headline.unit.zip(number.value) {
-            let value = match unit {
-                HeadlineUnit::Seconds => Value::Duration(Nanos::from_seconds(value)),
-                #[allow(clippy::cast_possible_truncation, reason = "whole bytes, far below 2^53")]
-                HeadlineUnit::Bytes => Value::Bytes(value as i64),
-            };
-            (number.text, number.unit) = (value.to_string(), value.unit());
-        }
+        let mut number = Self::in_paths(&paths, path, of)?.with_unit(headline.unit);
         let value = |path: &str| paths.get(path).or_else(|| computed(&paths, path));
         if let Some(total) = headline.of.as_deref().and_then(value)
             && of.watch.as_ref().is_none_or(|watch| watch.unchecked_beside(path).is_none())
@@ -81,6 +73,20 @@ impl Number {
             number.text = format!("{part} of {total}");
         }
         Some(number)
+    }
+
+    /// Gives the result of arithmetic its unit, also in each round.
+    #[must_use]
+    pub fn with_unit(self, unit: Option<HeadlineUnit>) -> Self {
+        let Some((known, number)) = unit.zip(self.value) else { return self };
+        let value = match known {
+            HeadlineUnit::Seconds => Value::Duration(Nanos::from_seconds(number)),
+            #[allow(clippy::cast_possible_truncation, reason = "whole bytes, far below 2^53")]
+            HeadlineUnit::Bytes => Value::Bytes(number as i64),
+            HeadlineUnit::Share => Value::Ratio(number),
+        };
+        let rounds = self.rounds.into_iter().map(|round| Some(round?.with_unit(unit))).collect();
+        Self { text: value.to_string(), unit: value.unit(), rounds, ..self }
     }
 
     /// Like [`Self::at`], but reuses the cell's `paths`.

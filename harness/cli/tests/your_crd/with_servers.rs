@@ -1,0 +1,91 @@
+//! Runs the scenarios for a user's CRD against a real API server.
+
+use kab_test_needs::needs;
+use serde_json::{Value, json};
+
+use super::{file, init};
+use crate::common::Sandbox;
+
+/// Returns the tone of each family, and the page.
+fn run(sandbox: &Sandbox, suite: &str, crd: &str, sets: &[&str], code: i32) -> (Value, String) {
+    let output = sandbox.run_with_default_gc(&[suite, "--crd", crd], sets).wait();
+    assert_eq!(output.code, Some(code), "{}", output.stderr);
+    let matrix: Value = serde_json::from_str(&sandbox.read("matrix.json")).unwrap();
+    let parts = matrix["parts"].as_array().unwrap().iter();
+    (parts.map(|part| part["rows"][0]["tone"].clone()).collect(), sandbox.read("index.html"))
+}
+
+fn rights(sandbox: &Sandbox) -> Value {
+    let record: Value = serde_json::from_str(&sandbox.read("your-crd-rbac/record.json")).unwrap();
+    let steps = record["cells"][0]["steps"].as_array().unwrap();
+    steps.iter().find(|step| step["name"] == "rights").unwrap()["results"].clone()
+}
+
+#[test]
+fn copies_are_valid_objects_with_their_status() {
+    let sandbox = Sandbox::new();
+    let output = sandbox.run(&[&file("copies.yaml")], &[]).wait();
+    assert_eq!(output.code, Some(0), "{}", output.stderr);
+    assert_eq!(sandbox.completed_record(&output).verdicts.len(), 3);
+}
+
+#[needs(variants)]
+#[test]
+fn a_small_quota_and_a_role_for_all_accounts_are_findings() {
+    let sandbox = Sandbox::new();
+    let for_all = include_str!("roles.yaml").replace(
+        "kind: ServiceAccount, namespace: maps, name: pruner",
+        "kind: Group, name: 'system:serviceaccounts'",
+    );
+    let scenario = init(&sandbox, &for_all);
+    let part = |name: &str| json!({ "title": name, "run": [{ "scenario": name }] });
+    let suite = json!({
+        "apiVersion": "kab.dev/v1alpha1", "kind": "Suite", "metadata": { "name": "two", "summary": "Two" },
+        "spec": { "describesCrd": true, "parts": [part("your-crd-etcd"), part("your-crd-rbac")] },
+    });
+    let path = sandbox.path().join("two.yaml");
+    std::fs::write(&path, suite.to_string()).unwrap();
+    let suite = format!("suite:{}", path.display());
+    // 200 objects of 20 kB are 4 MB.
+    let (tones, page) =
+        run(&sandbox, &suite, &scenario, &["objects=200", "quota=3MB", "writes=1/h"], 0);
+    assert_eq!(tones, json!(["bad", "bad"]));
+    let rights = rights(&sandbox);
+    assert_eq!(rights["readers"], "user:with-view, user:with-edit, user:with-admin");
+    assert_eq!(rights["writers"], "none of these accounts");
+    assert_eq!(rights["deleters"], "other/any-account");
+    for text in [
+        "tests of Survey",
+        "<code>objects</code>, your value",
+        "<code>memory</code>, default",
+        "objects=200",
+        "size=20",
+        "release/chart --set group=maps.example.org",
+    ] {
+        assert!(page.contains(text), "{text}");
+    }
+    assert!(sandbox.read("calculator.html").contains("case-form"));
+    assert!(sandbox.read("your-crd-etcd/report.md").contains(&format!("--crd {scenario}")));
+}
+
+#[needs(nightly)]
+#[test]
+fn the_whole_suite_is_calm_for_few_objects() {
+    let sandbox = Sandbox::new();
+    let scenario = init(&sandbox, include_str!("roles.yaml"));
+    let (tones, page) = run(&sandbox, "suite:your-crd", &scenario, &["objects=50"], 0);
+    assert_eq!(tones, json!(["good", "good", "good", "good", "good"]));
+    assert!(!page.contains("What to do") && !page.contains("generated objects"));
+    assert_eq!(rights(&sandbox)["deleters"], "maps/pruner");
+}
+
+#[needs(nightly)]
+#[test]
+fn too_little_memory_is_a_finding_and_missing_roles_are_no_pass() {
+    let sandbox = Sandbox::new();
+    let sets = ["objects=100000", "memory=600MB"];
+    let (tones, page) = run(&sandbox, "suite:your-crd", &file("crd.yaml"), &sets, 3);
+    assert_eq!(tones, json!(["bad", "good", "bad", "neutral", "good"]));
+    assert!(page.find("generated objects are smaller") < page.find("found a problem"));
+    assert!(page.contains("kab init CRD --manifests"));
+}

@@ -10,7 +10,7 @@
   const UNKNOWN = /^(unknown|\?)$/i;
   // How to read each field, and what to ask for or to assume while it is empty. `none` has the words that mean the same.
   const NUMBERS = {
-    objects: { read: readCount, min: 1, missing: 'the number of objects' },
+    objects: { read: readCount, min: 0, missing: 'the number of objects' },
     growth: { read: readRate, per: 'day' },
     retention: { read: readDays, none: /^(forever|always|unknown|\?)$/i },
     size: { read: readBytes, unit: 'kB', missing: 'their size or a sample' },
@@ -76,6 +76,7 @@
       field.setCustomValidity(error);
       field.nextElementSibling.textContent = error || (reading && reading !== text ? `= ${reading}` : '');
     }
+    if (fields.objects.value.trim() && !numbers.objects && !numbers.growth) missing.unshift('the new objects per day, because you have none today');
     const [, maps, managedKeys, managedBytes, annotations] = (fields.structure.value.match(/^(\d+)-(\d+)-(\d+)(?:-(\d+))?$/) ?? []).map(Number);
     const assumed = Math.ceil(numbers.size / BYTES_PER_FIELD), fieldsAssumed = !numbers.fields;
     if (fieldsAssumed && assumed) fields.fields.nextElementSibling.textContent = `assumed: 1 to ${amount(assumed, 12)}`;
@@ -139,7 +140,11 @@
     if (field.type === 'checkbox') field.checked = saved.getAll(field.name).includes(field.value);
     else field.value = saved.get(field.name) ?? (ONCE_OPTIONAL.includes(field.name) && saved.has('objects') ? '0' : field.defaultValue);
   }
+  // The default memory says nothing about a provider's servers.
+  let isOwnMemory = saved.has('memory') && fields.memory.value !== '';
   form.addEventListener('input', ({ target }) => {
+    if (target === fields.memory) isOwnMemory = true;
+    if (target === fields.managed && !isOwnMemory) fields.memory.value = target.checked ? '' : fields.memory.defaultValue;
     if (target.id === 'sample') readSample();
     if (target.id === 'preset') readPreset();
     if ([byId('sample'), fields.size, fields.fields].includes(target)) byId('preset').value = '';

@@ -102,7 +102,7 @@ function decide(needs, model, input) {
     ? { points: [{ kind: 'unknown', title: 'Your load', text: `Enter ${listOf(input.missing)}.` }] } : decideLoad(model, input);
   const { budget } = load, ofNeeds = [...pointsOfNeeds(needs, input), ...pointsOfSize(input)];
   const points = budget ? [...ofNeeds, ...load.points] : [...load.points, ...ofNeeds];
-  if (input.managed) points.push({ kind: 'note', title: 'Managed cluster', text: "kab did not test your provider's own limits for size and request rate. Some providers allow only 55 to 400 MB for the whole cluster, so enter your quota." });
+  if (input.managed) points.push({ kind: 'note', title: 'Managed cluster', text: "kab did not test your provider's own limits for size and request rate. Some providers allow only 55 to 400 MB for the whole cluster.", advice: "Ask your provider for etcd's quota and the memory of each API server, and whether that memory grows with the load. To see what the cluster already holds, run kab inspect --context NAME." });
   points.sort((a, b) => rank(a) - rank(b));
   const [worst] = [budget ?? [], points].flat().sort((a, b) => rank(a) - rank(b));
   const fits = budget && rank(worst) >= rank({ kind: 'remedy' });

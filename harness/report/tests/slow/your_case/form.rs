@@ -22,6 +22,9 @@ const CASES: &[(&str, &str, &str)] = &[
         "Every application needs its remedies: admission policies against mass deletion",
     ),
     ("objects=", UNKNOWN, "Enter the number of objects"),
+    ("objects=0", UNKNOWN, "Enter the new objects per day"),
+    ("objects=0&growth=40&retention=30&TEXT", "Yes,", "The numbers are for 1,200 objects"),
+    ("TEXT&managed=on", "Yes,", "run kab inspect --context"),
     ("writes=", UNKNOWN, "Enter the writes per second"),
     ("TEXT&memory=", "Yes, with these remedies and ", "Each API server needs"),
     (
@@ -145,7 +148,7 @@ const TYPED: &[(&str, &str, &str)] = &[
     ("size", "1.500 B", "Do you mean 1500 or 1.5? Write one of these."),
     ("size", "2.5 B", "Write a whole number of bytes."),
     ("writes", "10.000/h", "Do you mean 10000 or 10? Write one of these."),
-    ("objects", "1000,000", "Write a whole number from 1."),
+    ("objects", "1000,000", "Write a whole number from 0."),
     ("size", "2 pages", "Write a size such as 600 B, 2 kB or 4 GiB."),
     ("size", "0", "Write a size of at least 1 byte."),
     ("objects", "8k", "= 8,000"),
@@ -154,7 +157,7 @@ const TYPED: &[(&str, &str, &str)] = &[
     ("objects", " 1 200 000 ", "= 1,200,000"),
     ("objects", "1,2M", "= 1,200,000"),
     ("objects", "1e5", "= 100,000"),
-    ("objects", "1.5", "Write a whole number from 1."),
+    ("objects", "1.5", "Write a whole number from 0."),
     ("objects", "5-10", "Write a number such as 8000 or 8k."),
     ("writes", "30/min", "= 0.5 per second"),
     ("writes", "1.2.3", "Write the number with at most one decimal point."),
@@ -212,6 +215,8 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
     assert!(url.contains("size=747+B") && url.contains("structure=16-22-371"), "{url}");
     assert!(verdict.starts_with("Yes"), "{verdict}");
     assert_eq!(text("presetAfterTyping"), "");
+    assert_eq!(seen["memoryIfManaged"], json!(["", "4 GB", "8", "8"]));
+    assert!(text("oldManagedLink").contains("and have 4 GB"), "{}", text("oldManagedLink"));
     assert!(text("badSample").starts_with("Cannot read the sample"));
     assert!(text("onManaged").contains("does not allow the remedy"));
     assert!(text("badNumber").starts_with("Writes per second:"));

@@ -100,11 +100,11 @@ spec:
       needs: [host.backgroundCores < 0.3 || server.memory.kills > 0 || current.missing == 0]
       confirmed: server.memory.kills == 0 && current.missing == 0 && listen.relists >= listen.watchers
       refuted: server.memory.kills > 0 || current.missing > 0
-      shows: { what: time until all watchers are current, value: afterCrash.watchers.took }
+      shows: { what: watchers that are not current at the end, value: current.missing }
 
     - id: the-watchers-watch
       control: true
-      statement: Before the crash, all watchers are connected.
+      statement: All watchers connect before the crash, unless the server runs out of memory.
       otherwise: Some watchers never connected.
-      confirmed: listen.openedWatchers == listen.watchers
-      refuted: listen.openedWatchers < listen.watchers
+      confirmed: listen.openedWatchers == listen.watchers || server.memory.kills > 0
+      refuted: listen.openedWatchers < listen.watchers && server.memory.kills == 0

@@ -5,10 +5,19 @@ use serde_json::{Value, json};
 
 use super::{file, init};
 use crate::common::Sandbox;
+use crate::common::undecided::repeat_if_undecided;
 
 /// Returns the tone of each family, and the page.
 fn run(sandbox: &Sandbox, suite: &str, crd: &str, sets: &[&str], code: i32) -> (Value, String) {
-    let output = sandbox.run_with_default_gc(&[suite, "--crd", crd], sets).wait();
+    let attempt = || {
+        // The folder exists only after an earlier attempt.
+        let _ = std::fs::remove_dir_all(sandbox.out());
+        sandbox.run_with_default_gc(&[suite, "--crd", crd], sets).wait()
+    };
+    let output = repeat_if_undecided(attempt, |output| {
+        let is_busy = output.stderr.contains("The claim needs host.backgroundCores");
+        is_busy.then(|| "other tests slowed down the API server".to_owned())
+    });
     assert_eq!(output.code, Some(code), "{}", output.stderr);
     let matrix: Value = serde_json::from_str(&sandbox.read("matrix.json")).unwrap();
     let parts = matrix["parts"].as_array().unwrap().iter();

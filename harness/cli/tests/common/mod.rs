@@ -116,12 +116,21 @@ impl Sandbox {
     /// Calls `run`, and repeats it if its only problem is that the load generator fell behind its schedule. On a busy
     /// machine, a send delay of half a second makes every claim inconclusive.
     pub fn repeat_if_late(&self, run: impl Fn() -> KabOutput) -> KabOutput {
+        self.repeat_if_undecided(run, |_| only_late(&self.record().cells))
+    }
+
+    /// Like [`undecided::repeat_if_undecided`], but each attempt starts without the folder of the one before.
+    pub fn repeat_if_undecided(
+        &self,
+        run: impl Fn() -> KabOutput,
+        why_undecided: impl Fn(&KabOutput) -> Option<String>,
+    ) -> KabOutput {
         let attempt = || {
             // The folder exists only after an earlier attempt.
             let _ = std::fs::remove_dir_all(self.out());
             run()
         };
-        undecided::repeat_if_undecided(attempt, |_| only_late(&self.record().cells))
+        undecided::repeat_if_undecided(attempt, why_undecided)
     }
 
     pub fn events(&self) -> Vec<Event> {

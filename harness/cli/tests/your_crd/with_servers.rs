@@ -5,16 +5,11 @@ use serde_json::{Value, json};
 
 use super::{file, init};
 use crate::common::Sandbox;
-use crate::common::undecided::repeat_if_undecided;
 
 /// Returns the tone of each family, and the page.
 fn run(sandbox: &Sandbox, suite: &str, crd: &str, sets: &[&str], code: i32) -> (Value, String) {
-    let attempt = || {
-        // The folder exists only after an earlier attempt.
-        let _ = std::fs::remove_dir_all(sandbox.out());
-        sandbox.run_with_default_gc(&[suite, "--crd", crd], sets).wait()
-    };
-    let output = repeat_if_undecided(attempt, |output| {
+    let attempt = || sandbox.run_with_default_gc(&[suite, "--crd", crd], sets).wait();
+    let output = sandbox.repeat_if_undecided(attempt, |output| {
         let is_busy = output.stderr.contains("The claim needs host.backgroundCores");
         is_busy.then(|| "other tests slowed down the API server".to_owned())
     });

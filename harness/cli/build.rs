@@ -24,9 +24,12 @@ fn main() -> io::Result<()> {
     for path in git::watched(root) {
         println!("cargo::rerun-if-changed={}", path.display());
     }
+    let mut commit = "unknown".to_owned();
     if let Some((id, is_changed)) = git::commit(root) {
         println!("cargo::rustc-env=BUILD_COMMIT={id}");
         println!("cargo::rustc-env=BUILD_IS_CHANGED={is_changed}");
+        commit = if is_changed { format!("{id:.10}, with changes") } else { format!("{id:.10}") };
     }
+    println!("cargo::rustc-env=BUILD_VERSION={} (commit {commit})", env!("CARGO_PKG_VERSION"));
     fs::write(out.join("built_in.rs"), format!("&{:?}", files::read_all(Path::new(SCENARIOS))?))
 }

@@ -50,3 +50,11 @@ fn a_build_knows_its_commit_and_whether_its_sources_have_changed() {
         run_git(root, &["checkout", "."]);
     }
 }
+
+#[test]
+fn the_version_names_the_commit() {
+    let output = crate::common::Sandbox::new().output(&["--version"]);
+    let commit = option_env!("BUILD_COMMIT").unwrap_or("unknown");
+    let start = format!("kab {} (commit {commit:.10}", env!("CARGO_PKG_VERSION"));
+    assert!(String::from_utf8(output.stdout).unwrap().starts_with(&start));
+}

@@ -47,6 +47,7 @@ fn all_links_resolve() {
     let top = [
         "README.md",
         "ARCHITECTURE.md",
+        "CHANGELOG.md",
         "CONTRIBUTING.md",
         "benches/README.md",
         "scenarios/README.md",

@@ -82,6 +82,12 @@ fn rounds_of_two_versions_need_force_and_are_named() {
 }
 
 #[test]
+fn rounds_of_the_first_version_resume_with_a_warning() {
+    let terminal = kab(&stored(), &["resume", "run"], 1);
+    assert!(terminal.contains("warning: kab 0.1.0 started"), "{terminal}");
+}
+
+#[test]
 fn stored_and_published_rounds_keep_each_verdict_and_each_number() {
     let sandbox = stored();
     for folder in ["run", "pages/second-round-fails"] {

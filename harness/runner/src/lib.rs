@@ -51,6 +51,6 @@ pub use error::{CellError, RunError};
 pub use kept::keep;
 pub use load::workers::{WorkerError, run_pod_worker, run_process_worker, run_worker_server};
 pub use request::Request;
-pub use run::resume::{Reopened, ResumeError, resume};
+pub use run::resume::{Reopened, ResumeError, check_resumable, resume};
 pub use run::run;
 pub use stop::{Stop, Stopper, stop_pair};

@@ -23,7 +23,7 @@ pub use self_test::{Bench, Calibrate};
 #[derive(Debug, Parser)]
 #[command(
     name = "kab",
-    version,
+    version = env!("BUILD_VERSION"),
     after_help = "\
 Examples:
   kab list

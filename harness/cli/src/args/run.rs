@@ -123,7 +123,7 @@ pub struct Run {
 pub struct Resume {
     /// Folder of a run or suite, as printed by `kab run`.
     pub run: PathBuf,
-    /// Resume even if another version of kab started the run; the report mentions it.
+    /// Resume even if an incompatible version of kab started the run; the report mentions it.
     #[arg(long)]
     pub force: bool,
     /// Continue a suite as `kab run --reference` does.

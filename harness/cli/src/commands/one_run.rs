@@ -157,6 +157,10 @@ pub fn resume_run(
     let asked = ClockAnchor::now();
     let reopened =
         Reopened::open(&args.run, args.force, with_own_credentials).or_exit(Exit::Usage)?;
+    // A suite and a repeated run have warned already.
+    if in_suite.is_none() {
+        super::resume::warn_if_other_version("the run", &reopened.record.kab_version);
+    }
     let out = reopened.folder.path().to_owned();
     let request =
         request(reopened.loaded.clone(), reopened.plan.clone(), out, reuse, &args.assets)?;

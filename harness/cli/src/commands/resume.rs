@@ -20,3 +20,14 @@ pub fn run(args: &Resume) -> Result<Exit, Failure> {
     suggest_resume(&outcome, &args.run);
     outcome
 }
+
+/// `theirs` is the version that has started `what`.
+pub(super) fn warn_if_other_version(what: &str, theirs: &str) {
+    let ours = env!("CARGO_PKG_VERSION");
+    if theirs != ours {
+        anstream::eprintln!(
+            "warning: kab {theirs} started {what}, and this is kab {ours}, so the earlier results may not be \
+             comparable with the new ones"
+        );
+    }
+}

@@ -1,5 +1,6 @@
 //! Runs, resumes and reports a repeated run. Its rounds are ordinary runs, whose exit codes combine as in a suite.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
@@ -10,7 +11,7 @@ use kab_evidence::rounds::{RoundsFolder, round_name};
 use kab_evidence::suite::SuiteEntry;
 use kab_report::publish::RunData;
 use kab_report::{Rendered, past};
-use kab_runner::{Request, ResumeError};
+use kab_runner::{Request, check_resumable};
 use kab_scenario::load::sha256;
 use kab_scenario::model::Provider;
 use kab_scenario::{Loaded, Plan};
@@ -21,6 +22,7 @@ use super::one_run::{
 };
 use super::operator_args::with_own_credentials;
 use super::print;
+use super::resume::warn_if_other_version;
 use crate::args::{AssetArgs, Resume, Run};
 use crate::exit::{Exit, Failure, OrExit};
 use crate::progress::is_verbose;
@@ -55,13 +57,16 @@ pub fn start(
 
 pub fn resume(args: &Resume) -> Result<Exit, Failure> {
     let folder = RoundsFolder::open(&args.run).or_exit(Exit::Usage)?;
+    let mut versions = BTreeSet::new();
     for (name, round) in past::started(&folder.entry.name, folder.path()).or_exit(Exit::Usage)? {
         let theirs = round.read_record().or_exit(Exit::Usage)?.kab_version;
-        let ours = env!("CARGO_PKG_VERSION");
-        if theirs != ours && !args.force {
-            return Err(ResumeError::OtherVersion { folder: name, theirs, ours })
-                .or_exit(Exit::Usage);
+        if !args.force {
+            check_resumable(&name, &theirs).or_exit(Exit::Usage)?;
         }
+        versions.insert(theirs);
+    }
+    for theirs in versions {
+        warn_if_other_version("these rounds", &theirs);
     }
     run_remaining(&folder, &scenario(&folder)?, args)
 }

@@ -452,6 +452,7 @@ pub fn resume(args: &Resume) -> Result<Exit, Failure> {
             )));
         }
     }
+    super::resume::warn_if_other_version("the suite", &record.kab_version);
     let mut exits = Vec::new();
     let (count, reuse) = (record.runs.len(), Reuse::for_suite(None));
     for index in 0..count {

@@ -116,6 +116,7 @@ const SEED: u64 = 32_161;
 
 /// Uses a fixed seed, so that it cannot fail by chance. `KAB_TEST_SEED=N` selects another seed, and
 /// `KAB_TEST_SEARCH=COUNT` tries random ones. Each seed is printed, to reproduce failures.
+#[needs(variants)]
 #[test]
 fn a_run_completes_despite_kills_at_random_moments() {
     let given = |name: &str| -> Option<u64> {
@@ -174,7 +175,9 @@ fn resume_keeps_finished_cells_and_sets_unfinished_ones_aside() {
     assert!(message.contains("another kab process uses"), "{message}");
     kill(&sandbox, kab);
     assert_reportable(&sandbox);
-    let before = sandbox.record();
+    let mut before = sandbox.record();
+    before.kab_version = "0.1.0".into();
+    RunFolder::open(&sandbox.out()).unwrap().write_record(&before).unwrap();
     let first = sandbox.out().join("cells/naive-rate=20_s/ops.jsonl");
     let first_before = std::fs::read(&first).unwrap();
 
@@ -194,6 +197,7 @@ fn resume_keeps_finished_cells_and_sets_unfinished_ones_aside() {
     assert!(left.join("ops.jsonl").is_file());
     let report = sandbox.read("report.md");
     assert!(report.contains("was resumed at"), "{report}");
+    assert!(ended.stderr.contains("warning: kab 0.1.0 started the run"), "{}", ended.stderr);
 
     // A complete run cannot be resumed.
     let again = sandbox.output(&["resume", sandbox.out().to_str().unwrap()]);

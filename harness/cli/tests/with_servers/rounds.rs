@@ -51,6 +51,7 @@ fn a_killed_run_resumes_and_reports_the_one_round_that_failed() {
     let lines: Vec<_> = terminal.lines().filter(|line| line.starts_with("Round ")).collect();
     assert_eq!(lines, ["Round 2 of 3: Problem found (resumed)", "Round 3 of 3: No problem found"]);
     assert_eq!(terminal.matches("The list works").count(), 1, "{terminal}");
+    assert!(!terminal.contains("may not be comparable"), "{terminal}");
     for text in [terminal, sandbox.read("report.html"), sandbox.read("report.md")] {
         assert!(text.contains("problem in 1 of 3 rounds"), "{text}");
     }

@@ -104,6 +104,7 @@ fn a_suite_has_a_front_page_and_the_exit_code_of_its_worst_run() {
     assert_eq!(redrawn, matrix);
 }
 
+#[needs(variants)]
 #[test]
 fn only_a_request_that_accompanies_other_steps_ends_with_them() {
     let sandbox = Sandbox::new();
@@ -121,6 +122,7 @@ fn only_a_request_that_accompanies_other_steps_ends_with_them() {
     assert_eq!((sent("longer"), have_ended), (10, [true; 2]), "{:?}", cell.attempts);
 }
 
+#[needs(variants)]
 #[test]
 fn with_a_reference_only_what_looks_worse_runs_again() {
     let sandbox = Sandbox::new();
@@ -156,7 +158,11 @@ fn an_interrupted_suite_keeps_finished_runs_and_resumes() {
     assert_eq!(state("second"), Some(RunState::Interrupted));
     assert_eq!(state("third"), None, "a signal ends the suite, not only a run");
 
+    let (folder, mut record) = kab_evidence::suite::SuiteFolder::open(&out).unwrap();
+    record.kab_version = "0.1.0".into();
+    folder.write_record(&record).unwrap();
     let mut kab = KabProcess::start(sandbox.kab(&["resume", out.to_str().unwrap()]));
+    kab.await_line("warning: kab 0.1.0 started the suite");
     // Without `-v`, a log has only the heartbeat.
     kab.await_line(r#"2/3 second: running step "stay""#);
     kab.signal(Signal::INT);

@@ -19,6 +19,11 @@ use crate::recorder::Recorder;
 use crate::request::Request;
 use crate::stop::Stop;
 
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// This version resumes the runs of these without `--force`.
+const COMPATIBLE_VERSIONS: [&str; 2] = ["0.1.0", VERSION];
+
 /// An unfinished run, locked against other kab processes.
 #[derive(Debug)]
 pub struct Reopened {
@@ -39,10 +44,10 @@ pub enum ResumeError {
     #[error("{0} is complete; to evaluate it again, use `kab report`")]
     Complete(String),
     #[error(
-        "cannot resume {folder}: kab {theirs} started it, and this is kab {ours}, so its cells may \
+        "cannot resume {folder}: kab {theirs} started it, and this is kab {VERSION}, so its cells may \
          not be comparable. Use the same version, or --force (the report will mention it)"
     )]
-    OtherVersion { folder: String, theirs: String, ours: &'static str },
+    OtherVersion { folder: String, theirs: String },
     #[error("cannot read {path}: {source}")]
     Unreadable { path: String, source: std::io::Error },
     #[error("{path} is not a valid scenario:\n{problems}")]
@@ -53,8 +58,16 @@ pub enum ResumeError {
     Plan(#[from] PlanError),
 }
 
+/// Fails unless this version can continue what the version `theirs` has started in `folder`.
+pub fn check_resumable(folder: &str, theirs: &str) -> Result<(), ResumeError> {
+    if COMPATIBLE_VERSIONS.contains(&theirs) {
+        return Ok(());
+    }
+    Err(ResumeError::OtherVersion { folder: folder.to_owned(), theirs: theirs.to_owned() })
+}
+
 impl Reopened {
-    /// Opens the run in `path`. With `force`, another version of kab may have started it.
+    /// Opens the run in `path`. With `force`, any version of kab may have started it.
     ///
     /// `original_sets` gets the stored `--set` arguments, and returns them with the credentials that it can restore.
     ///
@@ -71,11 +84,11 @@ impl Reopened {
         if record.state == RunState::Complete {
             return Err(ResumeError::Complete(name));
         }
-        let ours = env!("CARGO_PKG_VERSION");
-        let versions = record.resumed.iter().map(|part| &part.kab_version);
-        let other = versions.chain([&record.kab_version]).find(|version| *version != ours);
-        if let Some(theirs) = other.filter(|_| !force).cloned() {
-            return Err(ResumeError::OtherVersion { folder: name, theirs, ours });
+        if !force {
+            let versions = record.resumed.iter().map(|part| &part.kab_version);
+            for theirs in versions.chain([&record.kab_version]) {
+                check_resumable(&name, theirs)?;
+            }
         }
         let path = folder.scenario_path().display().to_string();
         let text = std::fs::read_to_string(folder.scenario_path())
@@ -138,7 +151,7 @@ fn begin_part(record: &mut RunRecord, request: &Request, nonce: u64, set_aside: 
     // The verdicts derive from evidence that is about to change.
     record.verdicts.clear();
     record.resumed.push(Resumption {
-        kab_version: env!("CARGO_PKG_VERSION").to_owned(),
+        kab_version: VERSION.to_owned(),
         kab_commit: Some(request.commit.clone()),
         clock: request.asked,
         nonce: format!("{nonce:016x}"),

@@ -1,5 +1,6 @@
 //! What kab and a worker pod exchange in one session, around the load protocol of
 //! [`kab_load::workers`]. Each session has its own connection, and runs one load or one group of watchers.
+//! Each line has the version of that protocol, which covers these messages, too.
 
 use std::time::Duration;
 
@@ -8,9 +9,6 @@ use kab_evidence::id::OpId;
 use kab_scenario::model::SubscribeClient;
 use kab_watch::WatchSpec;
 use serde::{Deserialize, Serialize};
-
-/// The version that kab demands of the workers' image.
-pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// A worker listens on this port of its pod's loopback interface, which only a port-forward reaches.
 pub const PORT: u16 = 7411;
@@ -50,7 +48,8 @@ pub enum Request<J = ()> {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(tag = "message", rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum Response {
-    /// The first message. `server` is the URL of the API server inside the cluster.
+    /// The first message. `server` is the URL of the API server inside the cluster. kab 0.1.0 requires
+    /// `version`, which is the worker's version of kab.
     Hello {
         version: String,
         server: String,

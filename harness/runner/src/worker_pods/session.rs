@@ -5,7 +5,7 @@ use kab_load::workers::{ProtocolError, read};
 use serde::de::DeserializeOwned;
 
 use super::clock::Offset;
-use super::protocol::{Request, Response, VERSION};
+use super::protocol::{Request, Response};
 use crate::link::Link;
 
 /// The fastest of these round trips decides the error of an offset.
@@ -18,9 +18,9 @@ pub enum SessionError {
     #[error("cannot forward its port: {0}")]
     Forward(Box<kube::Error>),
     #[error(
-        "its image has kab {0}, but this is kab {VERSION}; give `--worker-image` an image of this version"
+        "its image uses version {0} of the worker protocol, which this kab does not; give `--worker-image` an image of this version"
     )]
-    Version(String),
+    Version(u32),
     #[error(transparent)]
     Protocol(#[from] ProtocolError),
     #[error("{0}")]
@@ -43,12 +43,13 @@ pub struct Session {
 }
 
 impl Session {
-    /// Checks the worker's version, and measures its clock.
+    /// Checks the worker's protocol, and measures its clock.
     pub async fn open(mut link: Link) -> Result<Self, SessionError> {
-        let server = match read(&link.next().await.ok_or(SessionError::Ended)?)? {
-            Response::Hello { version, server } if version == VERSION => server,
-            Response::Hello { version, .. } => return Err(SessionError::Version(version)),
-            _ => return Err(SessionError::Unexpected),
+        let server = match read(&link.next().await.ok_or(SessionError::Ended)?) {
+            Ok(Response::Hello { server, .. }) => server,
+            Ok(_) => return Err(SessionError::Unexpected),
+            Err(ProtocolError::Version { found }) => return Err(SessionError::Version(found)),
+            Err(error) => return Err(error.into()),
         };
         let mut session = Self { link, server, offset: Offset::default(), unanswered: 0 };
         session.offset = session.measure_clock().await?;
@@ -114,14 +115,19 @@ impl Session {
 
 #[cfg(test)]
 mod tests {
+    use tokio::io::AsyncWriteExt;
+
     use super::*;
 
     #[tokio::test]
-    async fn only_a_worker_of_the_same_version_is_accepted() {
-        let open = async |version: &str| {
-            let (own, other) = tokio::io::duplex(1 << 16);
+    async fn a_worker_of_any_version_is_accepted_if_it_has_the_same_protocol() {
+        let open = async |protocol: u32| {
+            let (own, mut other) = tokio::io::duplex(1 << 16);
+            let hello = format!(
+                "{{\"protocol\":{protocol},\"message\":\"hello\",\"version\":\"0.1.0\",\"server\":\"\"}}\n"
+            );
+            other.write_all(hello.as_bytes()).await.unwrap();
             let mut worker = Link::over(other);
-            worker.send(&Response::Hello { version: version.into(), server: String::new() });
             tokio::spawn(async move {
                 while worker.next().await.is_some() {
                     worker.send(&Response::Clock { at: Mono::now() });
@@ -129,7 +135,7 @@ mod tests {
             });
             Session::open(Link::over(own)).await.map(drop).map_err(|error| error.to_string())
         };
-        assert_eq!(open(VERSION).await, Ok(()));
-        assert!(open("0.0.1").await.unwrap_err().contains("has kab 0.0.1, but this is kab"));
+        assert_eq!(open(1).await, Ok(()));
+        assert!(open(99).await.unwrap_err().contains("uses version 99 of the worker protocol"));
     }
 }

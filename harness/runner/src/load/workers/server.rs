@@ -20,7 +20,7 @@ use super::worker::{WorkerError, send_part};
 use crate::link::Link;
 use crate::load::job::Job;
 use crate::load::watchers;
-use crate::worker_pods::protocol::{Request, Response, VERSION};
+use crate::worker_pods::protocol::{Request, Response};
 
 /// The worker exits if kab does not connect within this time,
 const FIRST_SESSION_TIMEOUT: Duration = Duration::from_secs(120);
@@ -52,7 +52,8 @@ pub async fn run_worker_server(port: u16) -> Result<(), WorkerError> {
 
 /// Serves one session, with its evidence in `folder`.
 pub(super) async fn serve(mut link: Link, folder: TempDir) {
-    link.send(&Response::Hello { version: VERSION.to_owned(), server: api_server() });
+    let version = env!("CARGO_PKG_VERSION").to_owned();
+    link.send(&Response::Hello { version, server: api_server() });
     let mut session = Session::default();
     while let Some(line) = link.next().await {
         if let Err(error) = session.handle(&line, &mut link, folder.path()).await {

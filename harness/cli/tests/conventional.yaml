@@ -4,6 +4,7 @@ metadata: { name: conventional, summary: Do the steps for PostgreSQL and NATS wo
 spec:
   question: Does each step have its effect?
   systems: [conventional]
+  servers: { natsFsync: false }
   steps:
     - { name: table, sql: { as: admin, statement: CREATE TABLE t (n serial CHECK (n <= 20)) } }
     - { name: copied, servers: backup }

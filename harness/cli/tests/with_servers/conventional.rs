@@ -22,5 +22,8 @@ fn steps_repeat_restore_replicate_and_revoke() {
     assert_eq!((sql("before").number, sql("after").number), (Some(20.0), Some(0.0)));
     assert_eq!(sql("replicas").rows, 2);
     assert_eq!((missing("received"), missing("missed")), (0, 1));
+    let mut settings = record.conditions.settings.iter();
+    assert!(!settings.any(|(name, value)| name.ends_with("sync_always") && value == "true"));
+    assert!(sandbox.read("report.md").contains("with fsync every 2m"));
     assert_eq!(sandbox.processes(), Vec::<String>::new());
 }

@@ -43,6 +43,13 @@ pub struct NatsSpec {
     pub sync_interval: String,
 }
 
+impl NatsSpec {
+    /// Returns the default of NATS itself, with which no acknowledgement waits for the disk.
+    pub fn without_fsync() -> Self {
+        Self { sync_interval: "2m".to_owned() }
+    }
+}
+
 impl Default for NatsSpec {
     fn default() -> Self {
         Self { sync_interval: "always".to_owned() }

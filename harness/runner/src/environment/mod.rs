@@ -30,7 +30,7 @@ use kab_lab::kind::Kind;
 use kab_lab::local::{ComponentSpec, EtcdSpec, KineSpec, LabError, Local, LocalSpec};
 use kab_lab::process::Supervisor;
 use kab_lab::progress::Progress;
-use kab_lab::servers::{Images, NatsAccess, Servers, ServersSpec};
+use kab_lab::servers::{Images, NatsAccess, NatsSpec, Servers, ServersSpec};
 use kab_lab::state::LabDir;
 use kab_scenario::model::{self, Audit, Datastore, Provider};
 use kab_scenario::plan;
@@ -211,6 +211,9 @@ async fn servers(args: StartArgs<'_>, kind: Option<&Kind>) -> Result<Servers, Ce
     let mut spec = ServersSpec::from_env(folder.logs_dir());
     spec.postgres.disk = disk_spec(&planned.spec.cluster);
     let wanted = &planned.spec.servers;
+    if wanted.nats_fsync == Some(false) {
+        spec.nats = NatsSpec::without_fsync();
+    }
     let servers = match binaries.servers.as_ref().filter(|_| wanted.run_in.is_processes()) {
         Some(binaries) => {
             if let Some(kind) = kind {

@@ -1,4 +1,4 @@
-//! The format of `spec.servers`: whether PostgreSQL and NATS run as processes or in containers.
+//! The format of `spec.servers`: how PostgreSQL and NATS run.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -18,6 +18,11 @@ pub struct Servers {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub nats: Option<String>,
+    /// Whether NATS waits for the disk after each message. With `false`, it has its own default, which is an fsync
+    /// every two minutes [default: true].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "bool")]
+    pub nats_fsync: Option<bool>,
 }
 
 /// How servers run.

@@ -18,6 +18,7 @@ spec:
   picture:
     shows: Clients update and watch the objects. Then the only API server crashes.
     note: A killed server starts again within 2 s. A kubelet would wait up to five minutes.
+    setups: [{ label: The workload, says: "peak memory: {headline}; kills after the crash: {again.server.memory.kills}; watchers that stayed behind: {current.missing}" }]
     timeline:
       during: [write, again]
       shade: [{ label: crash, steps: [crash] }]

@@ -15,16 +15,17 @@ spec:
   headline: { what: creates and updates that did not succeed, value: write.ops.scheduled - write.ops.ok, of: write.ops.scheduled, better: lower }
   picture:
     shows: The API server restarts under the load of the recommended design.
-    setups: [{ label: Recovery, says: "the watchers were current again after {write.watched.recovery.took}" }]
+    note: A single late failure extends the time from the first failure to the last, so see the bars for how many writes failed when.
+    setups: [{ label: The recommended design, says: "the watchers were current again after {write.watched.recovery.took}" }]
     timeline:
       during: [write]
       shade: [{ label: restart, steps: [down, back] }]
       rows:
-        - { label: Memory of the API server, level: apiServerMemory }
         - { label: Creates and updates, requests: [write] }
         - { label: "Their response time, with retries", latency: [write], limit: 1s }
         - { label: "Lease renewals, sent for two minutes", requests: [renewed] }
         - { label: Watchers that are current, watches: [listen] }
+        - { label: Memory of the API server, level: apiServerMemory }
   tier: nightly
   systems: [bare]
   cluster:
@@ -117,12 +118,12 @@ spec:
       shows: { what: "time from the first disconnection until all watchers were current, with any pause between restarts", value: write.watched.recovery.took }
 
     - id: writes-return
-      statement: Writes fail for less than a minute.
-      otherwise: Writes fail, at least now and then, for a minute or longer.
+      statement: A minute after the first failed write, no write fails or times out any more.
+      otherwise: A minute after the first failed write, some writes still fail or time out.
       problem: refuted
       confirmed: write.failingFor < duration("1m")
       refuted: write.failingFor >= duration("1m")
-      shows: { what: time from the first failed write to the last, value: write.failingFor }
+      shows: { what: time from the first failed write to the last failure or timeout, value: write.failingFor }
 
     - id: leases-are-renewed
       statement: Lease renewals fail for at most 10 s in total.

@@ -17,7 +17,8 @@ spec:
   headline: { what: "response time of creates and updates, p99", value: write.response.p99 }
   picture:
     shows: Writes, reads and watchers together for 15 minutes, on Kubernetes with the recommended design.
-    note: A dot is the median of a few seconds, and its line ends at the slowest request. The objective is for the p99.
+    note: A dot is the median of a few seconds, and its line ends at the slowest request. The objective is met only if the upper bound of the p99 is below it.
+    setups: [{ label: The recommended design, says: "the p99 is {headline}, and its upper 95 % bound is {write.response.bound.p99.high}" }]
     timeline:
       during: [write]
       rows:

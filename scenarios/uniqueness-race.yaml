@@ -30,15 +30,15 @@ spec:
     of: race.attempts + race2.attempts + race3.attempts
     better: lower
   picture:
-    shows: 100 clients create the same unique value at once. Each line is a create, from its start to its response. Only one may be stored.
-    note: The second of three races. One stored create is correct, and each further one is a duplicate.
+    shows: In each of three races, 100 clients create the same unique value at once. Each line is a create, from its start to its response.
+    note: A create is correct if it is rejected, or if it is the first of its race to be stored.
     setups:
       - { label: "Kubernetes, a webhook checks the value" }
       - { label: "Kubernetes, the value is the name", in: name-as-key }
       - { label: PostgreSQL with a unique index, in: conventional }
     timeline:
-      during: [race2]
-      rows: [{ requests: [race2], lanes: true, harm: works, words: [rejected, stored] }]
+      during: &races [race, race2, race3]
+      rows: [{ requests: *races, lanes: true, harm: duplicate }]
   tier: nightly
   systems: [hardened, conventional]
   # The hardened webhook lists before it allows; the database has a unique index.

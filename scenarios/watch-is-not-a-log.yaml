@@ -67,7 +67,7 @@ spec:
       expect: confirmed
   picture:
     shows: Clients write while the subscriber is offline. After it returns, it should receive each of these changes.
-    note: Bars stand at the time of the write. During the second outage, clients update each object twice.
+    note: Bars stand at the time of the write. During the second outage, clients update 20 objects twice, and then delete 10 others.
     setups:
       - { label: Kubernetes }
       - { label: NATS, in: conventional }
@@ -76,7 +76,9 @@ spec:
       shade:
         - { label: offline, steps: [leaves, returns, quits, resumes] }
         - { label: "offline, and the servers restart", steps: [leavesAgain, returnsAgain, quitsAgain, resumesAgain] }
-      rows: [{ label: Updates, requests: [present, recent, changed], harm: undelivered }]
+      rows:
+        - { label: Updates before the second outage, requests: [present, recent], harm: undelivered }
+        - { label: Updates and deletes during the second outage, requests: [changed, removed], harm: undelivered }
   tier: quick
   systems: [hardened, conventional]
   optional:

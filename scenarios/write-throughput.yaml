@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: write-throughput
-  title: PostgreSQL accepts about {ratio} times as many creates per second as Kubernetes
+  title: PostgreSQL accepts at least {ratio} times as many creates per second as Kubernetes
   summary: How does the highest write rate compare with PostgreSQL's on the same machine?
 spec:
   risk: write-throughput
@@ -27,7 +27,9 @@ spec:
     value: creates.capacity.passed
   picture:
     shows: The response time at each rate that kab tried for 6 s, while it searched for the limit.
-    note: A rate also fails if a write fails, or needs more than 1,000 requests in flight. The limit is the highest rate that passed reliably.
+    note: >-
+      A rate also fails if a write fails, or if it needs more than 1,000 requests in flight. That rule is stricter for a faster backend, so it understates
+      the difference. The limit is the highest rate that passed reliably.
     setups:
       - { label: "Kubernetes, original design", in: naive }
       - { label: "Kubernetes, hardened", in: hardened }

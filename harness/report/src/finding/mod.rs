@@ -282,13 +282,19 @@ fn baseline_ratio(risk: &Risk, lead: &SystemFinding) -> Option<Ratio> {
 /// Returns the scenario's title, or its opposite if the run refuted it. A title with a ratio is true of either verdict.
 fn title(risk: &Risk, lead: &SystemFinding) -> Prose {
     const RATIO: &str = "{ratio}";
+    const AT_LEAST: &str = "at least {ratio}";
     if let Some(title) = risk.title.as_ref().filter(|title| title.contains(RATIO))
         && let Some(ratio) = baseline_ratio(risk, lead)
     {
         let decimals = usize::from(ratio.median < 3.0);
-        let text = format!("{}{:.decimals$}", bound_words(&ratio), ratio.median);
+        let mut median = ratio.median;
+        if title.contains(AT_LEAST) {
+            let scale = if decimals == 0 { 1.0 } else { 10.0 };
+            median = (median * scale + 1e-9).floor() / scale;
+        }
+        let text = format!("{}{median:.decimals$}", bound_words(&ratio));
         let title = match ratio.bound {
-            Some(_) => title.replace("about {ratio}", RATIO),
+            Some(_) => title.replace("about {ratio}", RATIO).replace(AT_LEAST, RATIO),
             None => title.clone(),
         };
         return prose(&title.replace(RATIO, &text));

@@ -5,7 +5,7 @@ use kab_scenario::model::picture::CurveForm;
 use kab_verdict::Evaluation;
 use kab_verdict::axes::{Axes, amount, axes, longest, sentence, spaced};
 use kab_verdict::number::{Number, Unit};
-use kab_verdict::risk::SystemFinding;
+use kab_verdict::risk::{Risk, SystemFinding};
 use kab_verdict::tone::Tone;
 
 use super::readings::objective;
@@ -20,6 +20,9 @@ pub(super) fn of(evaluation: &Evaluation, form: &CurveForm, shown: &[Shown<'_>])
         unit = number.filter(|number| number.value.is_some()).map_or(unit, |number| number.unit);
         point_of(at, number)
     };
+    // A tick or a cross would be read as the verdict on the title.
+    let has_signs =
+        form.search.is_none() && !evaluation.risk.as_ref().is_some_and(Risk::has_other_problem);
     let mut lines = Vec::new();
     for shown in shown {
         let mut tone = tone_of(evaluation, shown.record);
@@ -52,7 +55,7 @@ pub(super) fn of(evaluation: &Evaluation, form: &CurveForm, shown: &[Shown<'_>])
                     says if says.is_empty() => shown.setup.label.clone(),
                     says => format!("{}; {says}", shown.setup.label),
                 },
-                tone: Some(tone).filter(|_| form.search.is_none()),
+                tone: has_signs.then_some(tone),
                 result,
                 points,
             });
@@ -71,12 +74,14 @@ fn point_of(at: f64, number: Option<&Number>) -> Point {
 /// A probe that the load generator could not send says nothing about the system.
 fn probes(shown: &Shown<'_>, step: &str) -> Vec<Point> {
     let capacity = shown.measured.step(step).and_then(|step| step.capacity.as_ref());
+    let limit = capacity.and_then(|capacity| capacity.found.held);
     let all =
         capacity.iter().flat_map(|capacity| capacity.found.probes.iter().zip(&capacity.values));
     let valid =
         all.filter(|(probe, value)| probe.outcome != ProbeResult::Invalid && value.is_some());
     let points = valid.map(|(probe, value)| Point {
         is_problem: probe.outcome == ProbeResult::Broke,
+        is_limit: probe.outcome != ProbeResult::Broke && Some(probe.rate) == limit,
         ..Point::new(probe.rate, value.map(|value| value.seconds()))
     });
     points.collect()

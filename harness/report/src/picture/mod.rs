@@ -71,6 +71,28 @@ impl Shown<'_> {
         finding_in(evaluation, self.record)
     }
 
+    /// If a later claim gives the report its title, returns that claim's verdict here, with its number or its sentence.
+    fn other_finding(&self, evaluation: &Evaluation) -> Option<(Tone, String)> {
+        let risk = evaluation.risk.as_ref().filter(|risk| risk.has_other_problem())?;
+        let statement = risk.also_systems.get(&self.record.system)?.statement.as_ref()?;
+        let claim = evaluation.claims.iter().find(|claim| claim.statement == *statement)?;
+        let mut verdicts = evaluation.record.verdicts.iter();
+        let found =
+            verdicts.find(|found| found.cell == self.record.id && found.claim == claim.id)?;
+        let tone = Tone::of(claim, found.verdict);
+        if let Some(shows) = &claim.shows
+            && let Some(number) = Number::headline(shows, &self.record.axes, self.measured)
+        {
+            return Some((tone, format!("{}: {}", shows.what.replace('`', ""), rough(&number))));
+        }
+        let sentence = match (found.verdict, &claim.otherwise) {
+            (Verdict::Refuted, Some(otherwise)) => otherwise.clone(),
+            (Verdict::Refuted, None) => format!("refuted: {statement}"),
+            _ => statement.clone(),
+        };
+        Some((tone, sentence.replace('`', "")))
+    }
+
     /// Returns true for a remedy that leaves the problem, but makes it as much smaller as it promises.
     fn is_reduced(&self, evaluation: &Evaluation) -> bool {
         let experiment = evaluation.risk.as_ref().and_then(|risk| risk.experiment.as_ref());

@@ -1,6 +1,7 @@
 //! Finds the readings of a timeline's row in the measurements of a cell.
 
 use std::collections::BTreeMap;
+use std::slice;
 
 use kab_evidence::attempt::Class;
 use kab_evidence::clock::Mono;
@@ -147,7 +148,9 @@ fn counts(steps: &[String], harm: RequestHarm, shown: &Shown<'_>, window: Window
             let others = Count { unknown: of.indeterminate, dropped: of.missed, ..empty };
             match harm {
                 RequestHarm::Fails => Count { fine: of.ok, harmed: of.failed, ..others },
-                RequestHarm::Works => Count { fine: of.failed, harmed: of.ok, ..others },
+                RequestHarm::Works | RequestHarm::Duplicate => {
+                    Count { fine: of.failed, harmed: of.ok, ..others }
+                }
                 RequestHarm::Undelivered => Count {
                     fine: of.ok.saturating_sub(of.undelivered),
                     harmed: of.undelivered,
@@ -159,15 +162,59 @@ fn counts(steps: &[String], harm: RequestHarm, shown: &Shown<'_>, window: Window
     counts.filter(|count| window.contains(count.from)).collect()
 }
 
+/// Counts the writes of a load that no subscriber received, or its deletes if it has any.
+fn deliveries(step: &String, shown: &Shown<'_>, window: Window) -> Vec<Count> {
+    let mut counts = counts(slice::from_ref(step), RequestHarm::Undelivered, shown, window);
+    let Some(deletes) = shown.measured.step(step).and_then(|step| step.deletes.as_ref()) else {
+        return counts;
+    };
+    let lost = deletes.expected.saturating_sub(deletes.announced);
+    let acknowledged: u64 = counts.iter().map(|count| count.fine + count.harmed).sum();
+    if acknowledged == deletes.expected && (lost == 0 || deletes.announced == 0) {
+        for count in &mut counts {
+            let all = count.fine + count.harmed;
+            count.harmed = if lost == 0 { 0 } else { all };
+            count.fine = all - count.harmed;
+        }
+        return counts;
+    }
+    // Only the totals of deletes are known, so they get one bar.
+    let Some((first, last)) = counts.first().zip(counts.last()) else { return counts };
+    vec![Count { to: last.to, fine: deletes.announced, harmed: lost, ..*first }]
+}
+
+/// Marks each success of `step` as harm, except the one that ended first.
+fn duplicates(step: &String, shown: &Shown<'_>, window: Window) -> Vec<Request> {
+    let mut marks = marks(slice::from_ref(step), shown, window);
+    marks.iter_mut().for_each(|mark| mark.is_harm = !mark.is_harm);
+    let successes = marks.iter_mut().filter(|mark| mark.is_harm);
+    if let Some(first) = successes.min_by(|a, b| (a.at + a.took).total_cmp(&(b.at + b.took))) {
+        first.is_harm = false;
+    }
+    marks
+}
+
 fn requests(row: &TimelineRow, shown: &Shown<'_>, window: Window) -> Option<Readings> {
     let harm = row.harm.unwrap_or(RequestHarm::Fails);
     let mut marks = marks(&row.requests, shown, window);
-    marks.iter_mut().for_each(|mark| mark.is_harm ^= harm == RequestHarm::Works);
-    let counts = counts(&row.requests, harm, shown, window);
+    let mut counts = Vec::new();
+    match harm {
+        RequestHarm::Fails | RequestHarm::Works => {
+            marks.iter_mut().for_each(|mark| mark.is_harm ^= harm == RequestHarm::Works);
+            counts = self::counts(&row.requests, harm, shown, window);
+        }
+        RequestHarm::Undelivered => {
+            counts.extend(row.requests.iter().flat_map(|step| deliveries(step, shown, window)));
+        }
+        RequestHarm::Duplicate => {
+            marks = row.requests.iter().flat_map(|step| duplicates(step, shown, window)).collect();
+        }
+    }
     let words = match (&row.words[..], harm) {
         ([fine, harmed], _) => [fine.clone(), harmed.clone()],
         (_, RequestHarm::Fails) => ["succeeded", "failed"].map(str::to_owned),
         (_, RequestHarm::Works) => ["failed", "succeeded"].map(str::to_owned),
+        (_, RequestHarm::Duplicate) => ["correct", "duplicates"].map(str::to_owned),
         (_, RequestHarm::Undelivered) => ["delivered", "never delivered"].map(str::to_owned),
     };
     let has_lanes = row.lanes && counts.is_empty();

@@ -32,7 +32,10 @@ pub(super) fn of(
         let Some(mut panel) = panel(evaluation, form, one) else { continue };
         // A panel that has a part of its cell cannot show the verdict of all parts.
         let is_whole = shown.iter().filter(|other| other.record.id == one.record.id).count() == 1;
-        if let Some((tone, number)) = one.finding(evaluation).filter(|_| is_whole) {
+        if is_whole && let Some((tone, result)) = one.other_finding(evaluation) {
+            panel.tone = Some(tone);
+            panel.result = result;
+        } else if let Some((tone, number)) = one.finding(evaluation).filter(|_| is_whole) {
             panel.tone = Some(tone);
             let what = evaluation.risk.as_ref().and_then(|risk| risk.headline.as_ref());
             if let Some((number, what)) = number.zip(what).filter(|_| panel.result.is_empty()) {

@@ -19,6 +19,8 @@ const CROWDED_SHARE: f64 = 0.05;
 /// With up to this many places on the horizontal axis, each has a tick.
 const MAX_OWN_TICKS: usize = 6;
 
+const FAILED_PROBE: &str = "× marks a rate that failed. Below the objective, it failed for another reason than its response time.";
+
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Curve {
     /// The title of the horizontal axis.
@@ -52,6 +54,9 @@ pub struct Point {
     /// Whether the time is longer than `value`, at which the client stopped waiting.
     pub is_beyond: bool,
     pub is_problem: bool,
+    /// Whether it is the limit that a search found. The label of its line then points here.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_limit: bool,
 }
 
 impl Point {
@@ -111,7 +116,9 @@ impl Curve {
         for (line, colour) in self.lines.iter().zip(COLOURS.into_iter().cycle()) {
             let paint = line.tone.map_or(colour, paint_of);
             draw_line(&mut sheet, line, paint, place);
-            let last = line.points.iter().rev().find_map(|point| Some((point, point.value?)));
+            let mut measured = line.points.iter().filter_map(|point| Some((point, point.value?)));
+            let limit = measured.clone().find(|(point, _)| point.is_limit);
+            let last = limit.or_else(|| measured.next_back());
             ends.extend(last.map(|(point, value)| {
                 let more = if point.is_beyond { "more than " } else { "" };
                 let sign = line.tone.map_or("", |tone| ["✗ ", "", "✓ "][tone as usize]);
@@ -145,7 +152,11 @@ impl Curve {
                 limit.draw(&mut sheet, &xs, place(0.0, limit.value).1, &(band.start - 14.0..y));
             y = y.max(below);
         }
-        if self.points().any(|point| point.is_problem) {
+        if self.points().any(|point| point.is_limit) {
+            let keys =
+                [Span::plain("● A large dot is the limit.", INK), Span::plain(FAILED_PROBE, BAD)];
+            y = sheet.paragraph(xs.start..edges.end, y, &keys);
+        } else if self.points().any(|point| point.is_problem) {
             y = sheet.paragraph(xs.start..edges.end, y, &[Span::plain("× marks a problem", BAD)]);
         }
         (sheet, y + 2.0)
@@ -219,7 +230,7 @@ fn draw_line(sheet: &mut Sheet, line: &CurveLine, paint: Paint, place: impl Fn(f
     for point in &line.points {
         match pixel(point) {
             Some(at) if point.is_problem => sheet.cross(at, BAD, 5.0),
-            Some(at) => sheet.dot(at, paint, 3.5),
+            Some(at) => sheet.dot(at, paint, if point.is_limit { 7.0 } else { 3.5 }),
             None => {}
         }
     }
@@ -279,6 +290,25 @@ mod tests {
         assert!(((ten.1 - zero.1) / (forty.1 - zero.1) - 0.25).abs() < 0.01);
         let is_label = |shape: &Shape| matches!(shape, Shape::Text(at, span, _) if span.text == "✓ 40" && (at.1 - forty.1).abs() < 1.0);
         assert!(shapes.iter().any(is_label));
+    }
+
+    #[test]
+    fn the_label_of_a_search_points_at_its_limit_and_not_at_its_last_probe() {
+        let points = vec![
+            Point::new(1.0, Some(1.0)),
+            Point { is_limit: true, ..Point::new(2.0, Some(2.0)) },
+            Point { is_problem: true, ..Point::new(3.0, Some(9.0)) },
+        ];
+        let result = Some("limit: 2".to_owned());
+        let lines = vec![CurveLine { name: "a".into(), tone: None, result, points }];
+        let sheet = Curve { lines, ..Curve::default() }.layout(800).0;
+        let large_dot = sheet.shapes.iter().find_map(|shape| match shape {
+            Shape::Dot(at, _, 7.0) => Some(*at),
+            _ => None,
+        });
+        let is_leader =
+            |shape: &Shape| matches!(shape, Shape::Line(ends, ..) if Some(ends[0]) == large_dot);
+        assert!(sheet.background.iter().any(is_leader));
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use kab_report::page::Page;
+use kab_report::picture::Picture;
 use kab_report::publish::{Publication, RunData};
 use kab_scenario::model::System;
 
@@ -66,6 +67,9 @@ fn a_title_has_its_ratio_only_if_both_systems_ran() {
         risk.systems.get_mut(system).unwrap().cells[0].number.as_mut().unwrap().value = Some(rate);
     }
     assert_eq!(Page::of(&evaluation).title(), "PostgreSQL is 8 times as fast");
+    let mut bounded = evaluation.clone();
+    bounded.risk.as_mut().unwrap().title = Some("at least {ratio} times".to_owned());
+    assert_eq!(Page::of(&bounded).title(), "at least 7 times");
     for (system, title) in
         [("conventional", "PostgreSQL is at least 8 times"), ("hardened", "For 6 s, the backend")]
     {
@@ -126,4 +130,32 @@ fn a_summary_keeps_what_limits_its_finding_and_leaves_out_the_formulas() {
         assert!(says(limit), "{limit}");
     }
     assert!(!says("How this was decided") && !says("## Events"));
+}
+
+/// Returns the picture of a published run, with the current texts of its scenario.
+fn published_picture(run: &str) -> String {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../reports/published").join(run);
+    let evaluation = RunData::read(&folder).unwrap().unwrap().evaluated_by(kab_verdict::reevaluate);
+    Picture::of(&evaluation).unwrap().plot().unwrap().wide.content
+}
+
+#[test]
+fn a_picture_draws_the_number_of_its_headline() {
+    for (run, headline, drawn) in [
+        ("uniqueness-race", "117 of 300", "117 duplicates"),
+        ("watch-is-not-a-log", "30 of 50", "30 never delivered"),
+        ("etcd-quota-brownout", "10 of 10", "× 10 failed"),
+    ] {
+        let picture = published_picture(run);
+        assert!(picture.contains(headline) && picture.contains(drawn), "{run}");
+    }
+}
+
+#[test]
+fn a_picture_has_a_cross_and_no_tick_if_a_later_claim_gives_the_title() {
+    for run in ["design-bad-day", "design-bad-day-rolling"] {
+        let picture = published_picture(run);
+        assert!(picture.contains('✗') && !picture.contains('✓'), "{run}");
+    }
+    assert!(published_picture("design-size-replicated").contains('✓'));
 }

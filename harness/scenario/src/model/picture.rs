@@ -151,6 +151,8 @@ pub enum RequestHarm {
     Fails,
     /// It is a write of a load that succeeds, but no subscriber is notified.
     Undelivered,
+    /// It succeeds, but another request of its `request` step has succeeded earlier.
+    Duplicate,
 }
 
 /// A named part of a timeline.
@@ -230,4 +232,7 @@ pub struct TableRow {
     /// Words to show instead of values or HTTP statuses, such as `"404": deleted`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub words: BTreeMap<String, String>,
+    /// Leaves out the ratio between the systems in a repeated run, because their values cannot be compared.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub no_ratio: bool,
 }

@@ -102,7 +102,7 @@ pub struct Risk {
 
 impl Risk {
     /// Returns true if the finding is the problem in `also`, because the risk itself did not occur.
-    fn has_other_problem(&self) -> bool {
+    pub fn has_other_problem(&self) -> bool {
         self.also_systems.values().any(|of| of.tone == Tone::Bad)
     }
 

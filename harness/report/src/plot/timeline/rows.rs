@@ -26,7 +26,7 @@ pub(super) fn summary(readings: &Readings) -> Vec<Span> {
         }
         Readings::Requests { marks, counts, has_lanes, words } => {
             let signs = match (has_lanes, counts.is_empty()) {
-                (true, _) => ["▬", "–", "–"],
+                (true, _) => ["▬"; 3],
                 (_, true) => ["|", "×", "●"],
                 _ if words[0].is_empty() => ["", "▲", ""],
                 _ => ["▲", "▼", "▼"],

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: end-users
-  title: RBAC by object names gives users no list of their orders, and can show them another user's order
+  title: RBAC by object names gives users no list of their orders, and an outdated role can show them another user's order
   summary: Can each of 2,000 users see only their own orders?
 spec:
   risk: end-users
@@ -72,6 +72,8 @@ spec:
     note: >-
       Four clients send as fast as they can for 4 s, so only large differences in the rates count. With roles, a page takes 20 GETs, and Ann must
       know the names. With a gateway, users have no permissions of their own. The other application reads a ConfigMap in its own namespace, or a row of its own table.
+      A reused name leaks only if Ann's role still has the name of her deleted order. Only PostgreSQL had a policy on the content of an order; we did not test
+      an admission policy that rejects an order for another user.
     setups:
       - { label: Roles with object names }
       - { label: A namespace each, in: namespace-per-user }

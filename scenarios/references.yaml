@@ -50,7 +50,7 @@ spec:
       set: *finalizers
       expect: confirmed
     - name: both-and-a-wait
-      what: Use the webhook and the finalizer, and let the controller wait for 60 s before it looks for orders. That is the API server's default timeout.
+      what: Use the webhook and the finalizer, and let the controller wait for 60 s before it looks for orders. That leaves a margin, because the API server ends a single write after 34 s.
       cost: >-
         Each deletion takes a minute, and cannot be undone. This relies on time and not on a lock, so a write that reaches etcd even later would
         still leave an orphan. We did not test that.
@@ -59,7 +59,9 @@ spec:
       expect: refuted
   picture:
     shows: Clients delete customers, while others create orders for them. An orphan is an order whose customer does not exist.
-    note: kab aims each create at the moment of the delete, so the counts do not say how often this happens in an application.
+    note: >-
+      kab aims each create at the moment of the delete, so the counts do not say how often this happens in an application. In a repeated run,
+      each cell is a median of its own, so two cells can be from different rounds.
     setups:
       - { label: No protection }
       - { label: A webhook, in: webhook }
@@ -76,7 +78,7 @@ spec:
       - { label: "The same with 20 customers, while each write takes a second or more" }
       - { label: Orphans with slow writes, value: slowOrphans.outcomes.invalid, for: { conventional: rowSlowOrphans.rows }, harm: above 0 }
       - { label: Side effects }
-      - { label: Customers whose deletion is stuck, value: stuck.count }
+      - { label: Deleted customers that the finalizer keeps for their orders, value: stuck.count }
       - { label: "Orders with an owner reference that were deleted, too", value: owned.attempts - ownedLeft.count, harm: above 0 }
   tier: nightly
   systems: [bare, conventional]

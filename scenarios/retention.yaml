@@ -56,7 +56,9 @@ spec:
       expect: refuted
   picture:
     shows: An archiver moves 500 orders. It crashes once between its two steps, and clients refund orders while it works.
-    note: kab aims the crash and the refunds at the gap between the steps, so the counts do not say how often this happens.
+    note: >-
+      kab aims the crash and the refunds at the gap between the steps, so the counts do not say how often this happens. PostgreSQL's transaction works only
+      because its archive is in the same database. With an archive elsewhere, it needs the same steps as Kubernetes.
     setups:
       - { label: "Copy, then delete" }
       - { label: "Delete, then copy", in: delete-first }

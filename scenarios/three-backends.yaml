@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/scenario.schema.json
-# The benchmark behind the README's table. One round cannot tell small differences from noise, so repeat it:
+# The benchmark behind the README's chart. One round cannot tell small differences from noise, so repeat it:
 #   kab run three-backends --repeat 5
 apiVersion: kab.dev/v1alpha1
 kind: Scenario
@@ -12,8 +12,10 @@ spec:
     Each backend starts with 1,000 objects of 1 KiB, one subscriber and a warm-up. How quickly does it respond and notify at a low, steady rate?
     And how many requests does it serve if each client sends its next request as soon as it has a response?
     All requests pass the same gateway, and both databases wait for the disk. Kubernetes also pays for TLS, authentication, RBAC and a call of the
-    webhook. For each create, the original design writes an Event, and the hardened one updates its quota.
-    PostgreSQL pays for row-level security, an outbox, the relay and NATS, but uses no TLS.
+    webhook. At a low rate, each create also writes an Event in the original design, and the quota in the hardened one. At full load, the Events are
+    postponed, and several creates share a write of the quota. PostgreSQL pays for row-level security, an outbox, the relay and NATS, but uses no TLS.
+    kab makes NATS wait for the disk after each message, which limits the rate of notifications. Each read reaches etcd or PostgreSQL, whereas
+    an application would often read its informer's cache.
   headline: { what: creates per second, value: creates.rate.achieved, better: higher }
   picture:
     shows: The same requests through the same gateway, on each of the three backends.
@@ -32,11 +34,12 @@ spec:
       - { label: CPU time per update, value: updates.cost.cpuPerOp }
       - { label: Creates per second, value: creates.rate.achieved }
       - { label: CPU time per create, value: creates.cost.cpuPerOp }
-      - { label: Median time to the notification of these creates, value: creates.delivery.lag.p50 }
+      - { label: Median time to the notification of these creates, value: creates.delivery.lag.p50, noRatio: true }
       - { label: At a steady 50 creates per second }
       - { label: Median response time at the steady rate, value: steady.response.p50 }
       - { label: p99 of that response time, value: steady.response.p99 }
       - { label: Median time to the notification at the steady rate, value: steady.delivery.lag.p50 }
+      - { label: "CPU time per create at the steady rate, with idle work", value: steady.cost.cpuPerOp }
   tier: nightly
   systems: [naive, hardened, conventional]
   parameters:

@@ -47,7 +47,11 @@ impl Backends {
         let speed = &table.speed;
         let mut rows: Vec<_> = speed.rows.iter().filter_map(|row| speed.read(row, runs)).collect();
         let caption = match runs.iter().find(|run| run.name == speed.run) {
-            Some(run) if !rows.is_empty() => format!("{} {}", speed.method(run), table.caption),
+            Some(run) if !rows.is_empty() => {
+                let version = postgres_version(run).map(|version| format!(" {version}"));
+                let caption = table.caption.replace(" {version}", &version.unwrap_or_default());
+                format!("{} {caption}", speed.method(run))
+            }
             _ => String::new(),
         };
         rows.extend(table.outage.read(runs));
@@ -88,6 +92,11 @@ impl Backends {
         let names = self.names.join(" | ");
         format!("| | {names} | {} |\n|---|---|---|---|---|\n{rows}\n{}\n", self.ratio, self.caption)
     }
+}
+
+/// Returns the version without the name of its package, such as `15.18`.
+pub(crate) fn postgres_version(run: &RunResults) -> Option<&str> {
+    run.record.conditions.versions.get("postgres")?.split_whitespace().next()
 }
 
 /// Calls `read` with the column and the test of each backend whose claims have the verdicts in `valid_if`. The others get
@@ -141,7 +150,9 @@ impl SpeedRows {
             Err(reason) => (*reason).to_owned(),
         });
         let ratio = match &numbers {
-            [_, Ok(hardened), Ok(conventional)] => Ratio::of(conventional, hardened),
+            [_, Ok(hardened), Ok(conventional)] if !row.no_ratio => {
+                Ratio::of(conventional, hardened)
+            }
             _ => None,
         };
         let ratio = ratio.as_ref().map(ratio_with_range).unwrap_or_default();

@@ -66,11 +66,14 @@ pub(super) struct SpeedRows {
 }
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct SpeedRow {
     pub what: String,
     /// The measurement, as in claims.
     pub value: String,
+    /// True if each backend had another load, on which the measurement depends.
+    #[serde(default)]
+    pub no_ratio: bool,
 }
 
 /// A row that no run decides.

@@ -203,7 +203,11 @@ fn values(evaluation: &Evaluation, repeated: &RepeatedNumber) -> Table {
 }
 
 fn ratios(evaluation: &Evaluation, numbers: &[RepeatedNumber]) -> Vec<Table> {
-    let rows = numbers.iter().flat_map(|number| {
+    let picture_rows = evaluation.picture.as_ref().map_or(&[][..], |picture| &picture.steps);
+    let has_ratio = |number: &&RepeatedNumber| {
+        !picture_rows.iter().any(|row| row.no_ratio && row.label == number.what)
+    };
+    let rows = numbers.iter().filter(has_ratio).flat_map(|number| {
         number.ratios.iter().map(move |CellRatio { numerator, denominator, ratio }| {
             ((numerator, denominator), (&number.what, ratio))
         })

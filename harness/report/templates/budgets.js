@@ -116,7 +116,7 @@ function neededMemory(estimate, { streamed }, queued) {
 
 function recoveryText(ends, input, queued) {
   const memory = (withLevel) => range(size, ends, (end) => withLists(end, withLevel));
-  const needs = input.streamed ? `Streamed lists add no memory, but if the clients fall back to a LIST, this watch storm needs up to ${memory(queued)}.`
+  const needs = input.streamed ? `The bar assumes that streamed lists add no memory, although they added two fifths in our largest test. If the clients fall back to a LIST, this watch storm needs up to ${memory(queued)}.`
     : memory(true) === memory(false) ? `This watch storm needs ${memory(queued)}.`
     : queued ? `With the priority level, this watch storm needs ${memory(true)}; without it, ${memory(false)}.`
     : `This watch storm needs ${memory(false)}, or ${memory(true)} with the priority level.`;
@@ -185,7 +185,7 @@ function measuredLimits(ends, input, model) {
   if (high.listSeconds > RULES.listSeconds) {
     points.push({
       kind: 'unknown', title: 'One LIST of all objects', isList: true, run: 'threshold-list-many-fields',
-      text: `It takes ${range(duration, ends, (end) => end.listSeconds)}.`, advice: `Our tests allowed ${RULES.listSeconds} s.`,
+      text: `It takes ${range(duration, ends, (end) => end.listSeconds)}.`, advice: `Our tests allowed ${RULES.listSeconds} s. Keep fewer objects, or make sure that each client reads them in pages.`,
     });
   }
   return points;

@@ -104,10 +104,12 @@
       element('div', { className: `bar ${MARKS[budget.kind][0]}`, ariaHidden: 'true' }, ...parts, mark), ...sentences(budget));
   };
 
-  const show = ({ kind, verdict, reason, budgets, points, extrapolated, command, differences }) => {
+  const show = ({ kind, verdict, reason, wouldFit, budgets, points, extrapolated, command, differences }) => {
     byId('result').className = `card ${MARKS[kind][0]}`;
     byId('verdict').textContent = verdict;
     byId('reason').textContent = reason;
+    byId('would-fit').textContent = wouldFit;
+    byId('would-fit').parentElement.hidden = !wouldFit;
     byId('budgets').replaceChildren(...budgets.map(bar));
     byId('points').replaceChildren(...points.map((point) => element('li', {}, title(point), ...sentences(point))));
     for (const [id, text] of [['extrapolated', extrapolated.join(', ')], ['command', command]]) {

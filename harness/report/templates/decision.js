@@ -9,6 +9,17 @@ const VERDICTS = {
 };
 const rank = ({ kind }) => [...Object.keys(VERDICTS), 'note'].indexOf(kind);
 
+const MANAGED = {
+  kind: 'note', title: 'Managed cluster',
+  text: "kab did not test your provider's own limits for size and request rate. Some plans limit etcd's file to 55 to 400 MB for the whole cluster.",
+  advice: "Ask your provider for etcd's quota and the memory of each API server, and whether that memory grows with the load. To see what the cluster already holds, run kab inspect --context NAME.",
+};
+const TENANTS = {
+  kind: 'note', title: 'Tenants', run: 'watch-storm',
+  text: 'These answers were tested with up to 20 tenants in a watch storm, and with one under a steady load. When each of the 20 had its own priority level, Lease renewals timed out.',
+  advice: 'Enter the sums of all tenants. If you have more than a few, let them share priority levels, and test it.',
+};
+
 function pointOfNeed({ need, support, label, sentence, managed, baseline, run, advice }, input) {
   const point = (kind, text) => ({ kind, title: need, text, run });
   if (advice?.remains) return { ...point('remedy', `Use ${advice.remedy}.`), remains: advice.remains };
@@ -91,18 +102,19 @@ function decideLoad(model, typed) {
     budgets, budget, neededMemory: memory?.needed,
     points: [memory ?? [], limits].flat(),
     planned: plannedFor(input, high.workload.objects),
-    extrapolated: high.extrapolated.map((name) => `${name} (fitted up to ${model.ranges[name].toLocaleString('en')})`),
+    extrapolated: high.extrapolated.map((name) => `${name} (fitted up to ${amount(model.ranges[name], 12)})`),
     ...testRun(model, high, { ...input, memory: memory?.needed ?? input.memory }, options),
   };
 }
 
 // `input.missing` names what the reader has not entered yet.
-function decide(needs, model, input) {
+function decideCase(needs, model, input) {
   const load = input.missing.length
     ? { points: [{ kind: 'unknown', title: 'Your load', text: `Enter ${listOf(input.missing)}.` }] } : decideLoad(model, input);
   const { budget } = load, ofNeeds = [...pointsOfNeeds(needs, input), ...pointsOfSize(input)];
   const points = budget ? [...ofNeeds, ...load.points] : [...load.points, ...ofNeeds];
-  if (input.managed) points.push({ kind: 'note', title: 'Managed cluster', text: "kab did not test your provider's own limits for size and request rate. Some providers allow only 55 to 400 MB for the whole cluster.", advice: "Ask your provider for etcd's quota and the memory of each API server, and whether that memory grows with the load. To see what the cluster already holds, run kab inspect --context NAME." });
+  if (input.managed) points.push(MANAGED);
+  if (budget) points.push(TENANTS);
   points.sort((a, b) => rank(a) - rank(b));
   const [worst] = [budget ?? [], points].flat().sort((a, b) => rank(a) - rank(b));
   const fits = budget && rank(worst) >= rank({ kind: 'remedy' });
@@ -115,4 +127,44 @@ function decide(needs, model, input) {
   ];
   const verdict = fits && load.neededMemory ? `Yes, with these remedies and ${size(load.neededMemory)} of memory.` : VERDICTS[worst.kind];
   return { budgets: [], extrapolated: [], command: '', differences: [], ...load, points, kind: worst.kind, verdict, reason: reasons.filter(Boolean).join(' ') };
+}
+
+const isYes = (decision) => rank(decision) >= rank({ kind: 'remedy' });
+
+// The whole numbers with at most two significant digits, which are as exact as the model.
+const ROUND_NUMBERS = [0, 1, 2, 3, 4, 5, 6, 7].flatMap((zeros) =>
+  Array.from({ length: 99 }, (_, index) => index + 1).filter((digits) => !zeros || digits >= 10).map((digits) => digits * 10 ** zeros));
+
+// Returns the largest of them below `limit` that `fits`, or 0. It bisects, because a smaller number never gets a worse answer.
+function largestBelow(limit, fits) {
+  const numbers = ROUND_NUMBERS.filter((number) => number < limit);
+  if (!numbers.length || !fits(numbers[0])) return 0;
+  let low = 0, high = numbers.length;
+  while (high - low > 1) {
+    const middle = (low + high) >> 1;
+    if (fits(numbers[middle])) low = middle;
+    else high = middle;
+  }
+  return numbers[low];
+}
+
+// Says how many objects or days would get a "Yes". It is empty if something else than their number is in the way.
+function sizeThatFits(needs, model, input) {
+  const fitsWith = (changes) => isYes(decideCase(needs, model, { ...input, ...changes }));
+  const daysWith = (objects) => largestBelow(input.retention || RULES.plannedDays, (retention) => fitsWith({ objects, retention }));
+  const inDays = (days) => (days === 1 ? '1 day' : `${amount(days)} days`);
+  const days = input.growth && daysWith(input.objects);
+  if (days) return `The answer is “Yes” if you keep each object for at most ${inDays(days)}.`;
+  const objects = largestBelow(plannedObjects(input), (count) => fitsWith({ objects: count, growth: 0 }));
+  if (!objects) return '';
+  if (!input.growth || (objects < input.objects && fitsWith({ objects }))) return `The answer is “Yes” for up to ${amount(objects)} objects.`;
+  const daysWithFewer = objects < input.objects && daysWith(objects);
+  if (daysWithFewer) return `The answer is “Yes” for up to ${amount(objects)} objects, if you also keep each for at most ${inDays(daysWithFewer)}.`;
+  return `The answer is “Yes” for up to ${amount(objects)} objects without growth, but not with your new objects of a single day.`;
+}
+
+function decide(needs, model, input) {
+  const decision = decideCase(needs, model, input);
+  const isOpen = !isYes(decision) && !input.missing.length;
+  return { ...decision, wouldFit: isOpen ? sizeThatFits(needs, model, input) : '' };
 }

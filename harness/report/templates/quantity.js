@@ -5,9 +5,15 @@ const PREFIXES = { '': 1, k: 1e3, m: 1e6, g: 1e9, t: 1e12, ki: 2 ** 10, mi: 2 **
 const PERIODS = { s: 1, sec: 1, second: 1, m: 60, min: 60, minute: 60, h: 3600, hour: 3600, d: DAY, day: DAY };
 const LONG_PERIODS = { w: 7 * DAY, week: 7 * DAY, mo: 30 * DAY, month: 30 * DAY, y: 365 * DAY, year: 365 * DAY };
 
-const amount = (number, digits = 2) => number.toLocaleString('en', { maximumSignificantDigits: digits });
+// Creating a format takes far longer than using it.
+const NUMBER_FORMATS = {}, LIST_FORMAT = new Intl.ListFormat('en');
 
-const listOf = (items) => new Intl.ListFormat('en').format(items);
+function amount(number, digits = 2) {
+  NUMBER_FORMATS[digits] ??= new Intl.NumberFormat('en', { maximumSignificantDigits: digits });
+  return NUMBER_FORMATS[digits].format(number);
+}
+
+const listOf = (items) => LIST_FORMAT.format(items);
 
 function inUnits(number, units, digits) {
   const [unit, name] = units.find(([unit]) => number >= unit) ?? units.at(-1);

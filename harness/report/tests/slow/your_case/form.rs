@@ -25,6 +25,7 @@ const CASES: &[(&str, &str, &str)] = &[
     ("objects=0", UNKNOWN, "Enter the new objects per day"),
     ("objects=0&growth=40&retention=30&TEXT", "Yes,", "The numbers are for 1,200 objects"),
     ("TEXT&managed=on", "Yes,", "run kab inspect --context"),
+    ("TEXT", "Yes,", "with up to 20 tenants"),
     ("writes=", UNKNOWN, "Enter the writes per second"),
     ("TEXT&memory=", "Yes, with these remedies and ", "Each API server needs"),
     (

@@ -4,6 +4,7 @@ mod form;
 mod properties;
 mod samples;
 mod sizes;
+mod would_fit;
 
 use std::path::Path;
 
@@ -20,6 +21,7 @@ struct Answer {
     verdict: String,
     text: String,
     command: String,
+    would_fit: String,
     /// etcd, memory and recovery.
     budgets: Vec<String>,
     sample: String,

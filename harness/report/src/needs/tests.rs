@@ -11,9 +11,9 @@ use super::capacity::Capacity;
 use super::catalogue::Test;
 use super::*;
 use crate::publish::RunData;
+use crate::publish::frozen::{FOLDER, SUITE};
 
 static FROZEN: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/frozen/published");
     let others = CATALOGUE.needs.iter().flat_map(|need| {
         let notes = need.notes.iter().map(|note| &note.test);
         let design = need.design.iter().map(|design| &design.test);
@@ -24,11 +24,15 @@ static FROZEN: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
         .flat_map(|test| &test.run)
         .chain([&CATALOGUE.backends.speed.run]);
     let names: BTreeSet<_> = CATALOGUE.needs.iter().map(|need| &need.run).chain(others).collect();
-    let read = |name: &String| {
-        let data = RunData::read(&folder.join(name)).unwrap().unwrap();
+    let find = |name: &String| {
+        if let Some(run) = SUITE.1.iter().find(|run| run.name == *name) {
+            return run.clone();
+        }
+        // Some runs were stored later than the list of the suite.
+        let data = RunData::read(&Path::new(FOLDER).join(name)).unwrap().unwrap();
         data.results(name, data.evaluated_by(kab_verdict::reevaluate))
     };
-    names.into_iter().map(read).collect()
+    names.into_iter().map(find).collect()
 });
 
 fn load_tests() -> impl Iterator<Item = &'static Test> {
@@ -320,5 +324,7 @@ fn the_speeds_have_their_range_and_mark_only_backends_that_are_close() {
     assert_eq!(creates.ratio, "7.3 (7.0 to 7.6)");
     let reads = row("Reads at full load");
     assert_eq!(reads.cells.each_ref().map(|cell| cell.starts_with('†')), [true, true, false]);
+    assert_eq!(row("Median time to their notification").ratio, "");
     assert!(backends.caption.contains("median of 5 rounds"));
+    assert!(backends.caption.contains("PostgreSQL 15.18 pays"));
 }

@@ -17,6 +17,9 @@
 mod data;
 mod details;
 mod folder;
+#[cfg(test)]
+pub(crate) mod frozen;
+mod parallel;
 mod redact;
 mod revision;
 mod rounding;
@@ -40,6 +43,7 @@ use crate::matrix::{Matrix, PUBLISHED_RECORD, Report};
 use crate::output::{html, markdown};
 use crate::page::Page;
 use crate::past::PastError;
+use crate::picture::Picture;
 
 /// Stands for the name of the suite on pages that were published without one.
 const SINGLE_RUNS: &str = "of single runs";
@@ -133,9 +137,10 @@ impl Publication {
         let Some(mut publication) = Self::read_record(folder)?.map(Self::new) else {
             return Ok(None);
         };
-        for entry in &publication.record.runs {
-            let data = RunData::read(&folder.join(&entry.name))?;
-            publication.runs.extend(data.map(|data| (entry.name.clone(), data)));
+        let names = publication.record.runs.iter().map(|entry| entry.name.clone()).collect();
+        let read = |name: String| (RunData::read(&folder.join(&name)), name);
+        for (data, name) in parallel::map(names, read) {
+            publication.runs.extend(data?.map(|data| (name, data)));
         }
         Ok(Some(publication))
     }
@@ -208,43 +213,52 @@ impl Publication {
     pub fn write(
         mut self,
         to: &Path,
-        evaluate: impl Fn(StoredRun) -> Evaluation,
+        evaluate: impl Fn(StoredRun) -> Evaluation + Sync,
     ) -> Result<Matrix, PublishError> {
         folder::check_replaceable(to)?;
         let replaced = self.replaced_in(to);
         let mut files = folder::Files::new();
-        let (mut reports, mut results, mut pages) = (BTreeMap::new(), Vec::new(), Vec::new());
+        let mut runs = Vec::new();
         for entry in &mut self.record.runs {
             // Both may contain local paths, and the run's data has a redacted copy.
             (entry.scenario, entry.set) = (entry.name.clone(), Vec::new());
-            let Some(mut data) = self.runs.remove(&entry.name) else { continue };
+            let Some(data) = self.runs.remove(&entry.name) else { continue };
             entry.seed = data.report.record.scenario.seed;
+            runs.push((entry.name.clone(), data));
+        }
+        let evaluated = parallel::map(runs, |(name, mut data)| {
             data.round_charts();
-            let (mut evaluation, folder) = (data.evaluated_by(&evaluate), to.join(&entry.name));
+            let evaluation = data.evaluated_by(&evaluate);
             let page = Page { in_suite: true, ..Page::of(&evaluation) };
-            let picture =
-                page.picture.as_ref().and_then(|picture| serde_json::to_value(picture).ok());
-            pages.push((entry.name.clone(), page));
-            for (name, content) in data.files().map_err(io_error("writing", &folder))? {
+            let report = report_of(&evaluation, page.picture.as_ref());
+            (data.files(), page, report, data.results(&name, evaluation))
+        });
+        let mut reports = BTreeMap::new();
+        let mut results = Vec::new();
+        let mut pages = Vec::new();
+        for (data_files, page, report, run) in evaluated {
+            let folder = to.join(&run.name);
+            for (name, content) in data_files.map_err(io_error("writing", &folder))? {
                 files.insert(folder.join(name), content);
             }
-            let (record, thresholds) = (evaluation.record.clone(), evaluation.thresholds.clone());
-            reports.insert(
-                entry.name.clone(),
-                Report { record, risk: evaluation.risk.take(), thresholds, picture },
-            );
-            results.push(data.results(&entry.name, evaluation));
+            pages.push((run.name.clone(), page));
+            reports.insert(run.name.clone(), report);
+            results.push(run);
         }
         let mut matrix = Matrix::of(&self.record, |name| reports.remove(name), &results);
         matrix.load_earlier_limits(to, &replaced);
-        for (run, mut page) in pages {
-            page.needs =
-                matrix.needs.iter().filter(|need| need.run == Some(&run)).cloned().collect();
-            page.backends = matrix.backends.as_ref().and_then(|backends| backends.table_of(&run));
-            let folder = to.join(run);
-            files.extend(
-                page_files(page)?.into_iter().map(|(name, text)| (folder.join(name), text.into())),
-            );
+        for (run, page) in &mut pages {
+            page.needs = matrix
+                .needs
+                .iter()
+                .filter(|need| need.run == Some(run.as_str()))
+                .cloned()
+                .collect();
+            page.backends = matrix.backends.as_ref().and_then(|backends| backends.table_of(run));
+        }
+        for (folder, texts) in parallel::map(pages, |(run, page)| (to.join(run), page_files(page)))
+        {
+            files.extend(texts?.into_iter().map(|(name, text)| (folder.join(name), text.into())));
         }
         for (name, text) in matrix.published_files(to, &results)? {
             files.insert(to.join(name), text.into());
@@ -266,6 +280,15 @@ impl Publication {
                 .is_some_and(|(old, new)| old.report.record.run != new.report.record.run)
         };
         self.replacements.iter().filter(is_another).cloned().collect()
+    }
+}
+
+fn report_of(evaluation: &Evaluation, picture: Option<&Picture>) -> Report {
+    Report {
+        record: evaluation.record.clone(),
+        risk: evaluation.risk.clone(),
+        thresholds: evaluation.thresholds.clone(),
+        picture: picture.and_then(|picture| serde_json::to_value(picture).ok()),
     }
 }
 

@@ -1,21 +1,23 @@
 # yaml-language-server: $schema=../../schemas/suite.schema.json
-# The sizes come from the calculator, and a test holds them to it. The suite takes an hour and a half, and is in no night.
+# The sizes come from the calculator, and a test holds them to it. The suite takes over two hours, and is in no night.
 apiVersion: kab.dev/v1alpha1
 kind: Suite
 metadata:
   name: sizes
   summary: >-
-    Does an API server with 4 GB survive the most objects to which the calculator says "Yes", and three times as many?
-    Of the recommended design, these runs have only the priority level.
+    Does an API server with 4 GB survive a crash with 54,000 flat records or 9,000 orders, which are the most to which the calculator says "Yes"?
+    And with 162,000 or 27,000, if the watchers reload them with one LIST, or with a streamed list? Of the recommended design, these runs have only the priority level.
 spec:
   withoutNeeds: true
-  set: [writes=5/s, watchers=10, memory=4000MB, quota=2048MiB, noPriorityLevel=false, after=2m]
+  set: [writes=5/s, watchers=10, memory=4000MB, quota=2048MiB, noPriorityLevel=false]
   parts:
     - title: A flat record with one short text
       run:
-        - { scenario: budgets, as: budgets-flat, repeat: 3, set: [objects=54000, size=134B, records=2, before=11m] }
-        - { scenario: budgets, as: budgets-flat-tripled, set: [objects=162000, size=134B, records=2, before=30s] }
+        - { scenario: budgets, as: budgets-flat, repeat: 3, set: [objects=54000, size=134B, records=2, before=11m, after=2m] }
+        - { scenario: budgets, as: budgets-flat-tripled, set: [objects=162000, size=134B, records=2, before=30s, after=2m] }
+        - { scenario: budgets, as: budgets-flat-streamed, repeat: 3, set: [objects=162000, size=134B, records=2, before=30s, after=6m, relist=stream] }
     - title: An order with 20 lines
       run:
-        - { scenario: budgets, as: budgets-orders, repeat: 3, set: [objects=9000, size=1075B, records=47, before=11m] }
-        - { scenario: budgets, as: budgets-orders-tripled, set: [objects=27000, size=1075B, records=47, before=30s] }
+        - { scenario: budgets, as: budgets-orders, repeat: 3, set: [objects=9000, size=1075B, records=47, before=11m, after=2m] }
+        - { scenario: budgets, as: budgets-orders-tripled, set: [objects=27000, size=1075B, records=47, before=30s, after=2m] }
+        - { scenario: budgets, as: budgets-orders-streamed, repeat: 3, set: [objects=27000, size=1075B, records=47, before=30s, after=4m, relist=stream] }

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex};
 use kab_evidence::record::Verdict;
 use kab_report::publish::{Publication, RunData};
 use kab_report::register::REGISTER;
+use kab_test_needs::needs;
 use kab_verdict::cost::{CostModel, RULES, Shape, Workload};
 use kab_verdict::number::Number;
 use serde::Deserialize;
@@ -20,7 +21,16 @@ const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 #[serde(deny_unknown_fields)]
 struct Guards {
     verdicts: BTreeMap<String, Vec<Guard>>,
+    setups: Vec<Setup>,
     limits: BTreeMap<String, String>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Setup {
+    words: String,
+    scenario: String,
+    has: BTreeMap<String, Value>,
 }
 
 #[derive(Deserialize)]
@@ -51,11 +61,43 @@ fn run(folder: &str) -> Arc<RunData> {
     find_run(folder).expect(folder)
 }
 
+fn guards() -> Guards {
+    let yaml = kab_scenario::parse_yaml("quoted.yaml", read("harness/cli/tests/slow/quoted.yaml"));
+    serde_json::from_value(yaml.unwrap()).unwrap()
+}
+
+fn setting<'a>(scenario: &'a Value, path: &str) -> Option<&'a Value> {
+    path.split('.').try_fold(&scenario["spec"], |value, key| match value.as_array() {
+        Some(items) => items.iter().find(|item| item["name"] == key),
+        None => value.get(key),
+    })
+}
+
+#[test]
+fn each_setup_that_the_article_quotes_is_that_of_its_scenario_and_of_its_run() {
+    let article = read("reports/published/README.md") + &read("reports/published/backends.svg");
+    for Setup { words, scenario: name, has } in guards().setups {
+        assert!(
+            article.contains(&words),
+            "the article no longer says {words:?}; remove this guard"
+        );
+        let as_it_ran = run(&format!("published/{name}")).scenario.clone();
+        for text in [read(&format!("scenarios/{name}.yaml")), as_it_ran] {
+            let scenario = kab_scenario::parse_yaml(&name, text).unwrap();
+            for (path, value) in &has {
+                assert_eq!(
+                    setting(&scenario, path),
+                    Some(value),
+                    "{path} of {name} has changed; publish a new run, and rewrite {words:?}"
+                );
+            }
+        }
+    }
+}
+
 #[test]
 fn each_result_in_words_is_still_the_published_one() {
-    let yaml = kab_scenario::parse_yaml("quoted.yaml", read("harness/cli/tests/slow/quoted.yaml"))
-        .unwrap();
-    let Guards { verdicts, limits } = serde_json::from_value(yaml).unwrap();
+    let Guards { verdicts, limits, .. } = guards();
     let mut evaluated = BTreeMap::new();
     for (file, guards) in &verdicts {
         for Guard { words, run: folder, claim, verdict } in guards {
@@ -107,6 +149,8 @@ fn the_main_figures_are_from_several_rounds_of_a_commit_without_changes() {
         ("published/retention", 3),
         ("sizes/budgets-flat", 3),
         ("sizes/budgets-orders", 3),
+        ("sizes/budgets-flat-streamed", 3),
+        ("sizes/budgets-orders-streamed", 3),
     ];
     for (name, count) in families.chain(others.map(|(name, count)| (name.to_owned(), count))) {
         let rounds = run(&name).evaluated_by(|stored| stored.evaluation).rounds;
@@ -205,6 +249,7 @@ fn a_report_says_if_its_suggested_command_lacks_the_settings_of_its_run() {
     }
 }
 
+#[needs(variants)]
 #[test]
 fn each_row_of_the_register_has_the_problems_and_the_severity_of_its_runs() {
     let matrix: Value = serde_json::from_str(&read("reports/published/matrix.json")).unwrap();
@@ -254,6 +299,7 @@ fn each_warning_sign_exists() {
     assert!(REGISTER.warnings.keys().all(|name| kab_scenario::catalogue::is_built_in(name)));
 }
 
+#[needs(variants)]
 #[test]
 fn the_durations_are_those_of_the_published_runs_and_a_night_fits_its_job() {
     let mut seconds = BTreeMap::<_, BTreeMap<_, _>>::new();

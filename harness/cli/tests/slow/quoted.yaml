@@ -3,28 +3,32 @@
 # For each file: words in it, a folder in reports/, and a claim that must have this verdict in some matrix cell, in all rounds.
 verdicts:
   harness/report/src/needs/needs.yaml:
-    - words: With three times as many, it did not
+    - words: With three times as many, those LISTs
       run: sizes/budgets-flat-tripled
       claim: it-recovers
       verdict: refuted
-    - words: With three times as many, it did not
+    - words: With three times as many, those LISTs
       run: sizes/budgets-orders-tripled
       claim: it-recovers
       verdict: refuted
-    - words: held 54,000 flat records
+    - words: recovered with 54,000 flat records
       run: sizes/budgets-flat
       claim: memory-suffices
       verdict: confirmed
-    - words: or 9,000 orders
+    - words: 9,000 orders with 20 lines
       run: sizes/budgets-orders
       claim: memory-suffices
       verdict: confirmed
-    - words: and recovered from a crash
+    - words: with 4 GB recovered
       run: sizes/budgets-flat
       claim: it-recovers
       verdict: confirmed
-    - words: and recovered from a crash
+    - words: with 4 GB recovered
       run: sizes/budgets-orders
+      claim: it-recovers
+      verdict: confirmed
+    - words: It survived those 162,000 records
+      run: sizes/budgets-flat-streamed
       claim: it-recovers
       verdict: confirmed
     - words: updates can still fill etcd
@@ -115,7 +119,7 @@ verdicts:
       claim: orphans-remain
       verdict: refuted
   reports/design.md:
-    - words: The design also recovered from a crash under the published load
+    - words: under the published load, in a single run
       run: published/design-bad-day
       claim: it-recovers
       verdict: confirmed
@@ -150,6 +154,15 @@ verdicts:
       run: long-run/design-long-run-unpruned
       claim: memory-levels-off
       verdict: refuted
+  harness/report/src/article/article.yaml:
+    - words: it carried 25 writes per second
+      run: published/design-size-replicated
+      claim: the-load-is-carried
+      verdict: confirmed
+    - words: At 50 writes per second, the run could not decide
+      run: published/design-size
+      claim: the-load-is-carried
+      verdict: inconclusive
   README.md:
     - words: A full etcd also rejected
       run: published/etcd-quota-brownout
@@ -171,6 +184,24 @@ verdicts:
       run: published/conflict-rate
       claim: blind-updates-are-lost-too
       verdict: confirmed
+
+# Words in the article, and the settings that they quote from a scenario and from its published run. A list is searched by `name`.
+setups:
+  - { words: 32 clients send, scenario: three-backends, has: { steps.reads.load.arrivals.closed.clients: 32, steps.updates.load.arrivals.closed.clients: 32, steps.creates.load.arrivals.closed.clients: 32 } }
+  - { words: At a modest 50 creates per second, scenario: three-backends, has: { steps.steady.load.rate: 50/s } }
+  - { words: "more than 1,000 were in flight", scenario: write-throughput, has: { steps.creates.search.load.maxInFlight: 1000 } }
+  - { words: lasted only six seconds, scenario: write-throughput, has: { steps.creates.search.measure: 6s } }
+  - words: took more than a second, a request failed
+    scenario: write-throughput
+    has: { steps.creates.search.hold: 'response.p99 < duration("1s") && ops.failed == 0 && ops.indeterminate == 0' }
+  - { words: "among 50,000", scenario: no-index-no-join, has: { steps.toSmall.copy.count: 989, steps.toMedium.copy.count: 9000, steps.toLarge.copy.count: 40000 } }
+  - { words: that quota to 32 MiB, scenario: etcd-quota-brownout, has: { cluster.etcd.quota: 32MiB } }
+  - { words: with a quota of 8 MiB, scenario: update-rate-limit, has: { cluster.etcd.quota: 8MiB } }
+  - { words: "We stored 2,000 objects", scenario: watch-storm, has: { steps.fill.seed.count: 2000 } }
+  - { words: We let 50 clients watch, scenario: watch-storm, has: { steps.listen.subscribe.count: 50, steps.listen.subscribe.relist: list } }
+  - { words: its 4 GiB of memory, scenario: watch-storm, has: { cluster.memory.limit: 4GiB } }
+  - { words: restarted two servers in turn, scenario: rolling-restart-storm, has: { cluster.apiserver.replicas: 2 } }
+  - { words: Sixteen clients each read, scenario: conflict-rate, has: { steps.mergePatch.contend.writers: [16] } }
 
 # Words in the reports of reports/thresholds, whose limits the needs, the register, the calculator and `watch-fan-out` cite.
 limits:

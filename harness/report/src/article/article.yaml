@@ -3,7 +3,8 @@
 # A section or a block appears only if the runs pass the tests in its `if`, and those that its placeholders name. Otherwise the
 # page says `unsupported`, and a section keeps only its `topic` and its pictures. Tests are as in needs.yaml.
 # {TEST} is the headline number of the test's cell, {TEST:PATH} a measurement, and {TEST/TEST:PATH} their ratio.
-# {cores} and {version} are the CPU cores and the Kubernetes version of the runs.
+# {cores}, {version}, {postgresVersion} and {dates} are the CPU cores, the versions and the days of the runs.
+# harness/cli/tests/slow/quoted.yaml holds the setups that the sentences quote to their scenarios.
 # A link to a file that does not exist becomes plain text.
 
 title: Can Kubernetes be your database?
@@ -49,18 +50,27 @@ tests:
 sections:
   - id: answer
     blocks:
+      - text: "*By the kab project, with runs from {dates}.*"
       - text: >-
           An application can keep its data in Kubernetes custom resources, and then needs no database and no message broker. Should it? We built such an
           application, overloaded and crashed it with our test tool kab, and compared it with PostgreSQL.
       - show: answer
+      - sizes:
+          title: Peak memory of the API server
+          legend: ["After a crash, with LISTs", "After a crash, with streamed lists", At rest]
+          objects: Records of 0.3 kB
+          note: >-
+            Ten clients watch all records. Each dot is the median of three rounds, and the cross is one run. The lower line is kab's prediction
+            both at rest and with streamed lists, and it is too low for both.
       - text: >-
-          Each test ran Kubernetes {version} on one machine with {cores} CPU cores. The numbers of objects above come from [kab's published runs of these two sizes](../../reports/sizes/README.md).
-          Both are less than 30 MB of data, but the API server keeps every object decoded in memory, and so used more than 1 GB before the crash.
-          After the crash, all watchers loaded the objects again, and the server used more than 2 GB.
+          Each test ran Kubernetes {version} on one machine with {cores} CPU cores. The chart and its numbers come from [kab's published runs of these sizes](../../reports/budgets.md#the-largest-sizes-that-get-a-yes).
+          An empty API server uses 0.3 GB, and each small object adds about 13 kB, most of it for metadata and as room for garbage. So with 54,000 records, the server used more than 1 GB before the crash,
+          and more than 2 GB while all watchers loaded them again.
       - text: >-
           Kubernetes itself [advises against this](https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/):
           “Avoid using a Custom Resource as data storage for application, end user, or monitoring data.” This article shows why, and when you can do it anyway.
           If you already know your numbers, go to [the calculator](#case).
+      - show: contents
 
   - id: gain
     topic: What you gain
@@ -98,7 +108,9 @@ sections:
           These three exist only for our tests. The design that we recommend for your application comes at the end.
       - speeds:
           title: Requests per second at full load
-          note: 32 clients send as fast as they can. Each dot is one run, and each bar ends at the median.
+          note: >-
+            32 clients send as fast as they can. Each dot is one run, and each bar ends at the median. PostgreSQL has version {postgresVersion}.
+            No read is served from a cache of the application.
           of: [original, hardened, postgres]
           groups:
             - { title: Reads, value: reads.rate.achieved }
@@ -107,10 +119,12 @@ sections:
       - text: >-
           PostgreSQL served {postgres/hardened:reads.rate.achieved} times as many reads as the hardened backend, and {postgres/hardened:creates.rate.achieved} times as many
           creates. At a modest 50 creates per second, the median create took {hardened:steady.response.p50} on Kubernetes and {postgres:steady.response.p50} on PostgreSQL.
+          At that rate, the servers used {hardened:steady.cost.cpuPerOp} and {postgres:steady.cost.cpuPerOp} of CPU time for each create, including their idle work.
       - if: [hardenedKeepsUp, originalQueues, postgresQueues]
         text: >-
           [The comparison](three-backends/report.md) favours PostgreSQL in two ways. Only Kubernetes paid for TLS and for the call of a webhook. And at full load, only the hardened backend notified its
           subscribers as fast as it accepted writes, while the other two left that work for later.
+          But PostgreSQL also had a handicap: [we made NATS wait for the disk after each message](../../reports/benchmark.md#why-do-postgresqls-notifications-take-seconds), which slowed down its notifications.
 
   - id: load
     topic: Load
@@ -144,8 +158,9 @@ sections:
           The cause is that etcd has one quota for all its data. When it is full, it raises an alarm and stops accepting creates and updates. Deleting objects
           did not end the outage. An administrator had to shrink etcd's file and clear the alarm, and on a managed cluster only the provider can do that.
       - text: >-
-          **What to do.** Limit the number of objects with a ResourceQuota, and their size in the CRD. That stopped the creates in time, but it did not stop a client that
-          updates in a loop, because etcd keeps old versions for up to ten minutes. Against that, you need [a webhook that limits each tenant's writes](update-rate-limit/report.md).
+          **What to do.** Limit the number of objects with a ResourceQuota, and their size in the CRD. That stopped the creates in time, but updates still filled our small etcd,
+          because it keeps old versions for up to ten minutes. To fill the default quota, a client would have to update about 3.6 MB per second. Against such a loop, you need
+          [a webhook that limits each tenant's writes](update-rate-limit/report.md), which we tested with a quota of 8 MiB.
       - if: [archiver]
         text: >-
           To stay below the quota, move finished objects to an archive. [That lost nothing](retention/report.md) if we copied each object first, and deleted it only if it had not changed since.
@@ -175,7 +190,7 @@ sections:
 
   - id: access
     topic: RBAC leaks
-    finding: Access control ends at the namespace
+    finding: RBAC decides by namespace and name, and never by content
     if: [admin, narrow, detours]
     blocks:
       - text: >-
@@ -184,7 +199,7 @@ sections:
       - picture: rbac-leak
       - text: >-
           But a narrow role is not enough. A developer who could deploy in the same namespace [acted as the application, and read its data](indirect-access/report.md).
-          And RBAC decides by namespace, kind and name, but never by content, so it has no rule such as “only the customer may read this order”.
+          And RBAC has no rule such as “only the customer may read this order”. An authorization webhook can require such a filter in a LIST, but managed clusters rarely allow one, and we did not test it.
       - if: [names, gateway]
         text: >-
           That matters [if you have end users](end-users/report.md). A user whose role named her orders could not list them, because RBAC allows a whole list or none of it. A gateway that filters for her worked,
@@ -203,14 +218,21 @@ sections:
       - picture: conflict-rate
       - text: >-
           PostgreSQL lost updates in the same way. The difference is that it can also add to a number in one step, and then it lost none. The API server cannot do that, and it cannot change two objects in one step either.
-      - if: [orphans, waited]
-        text: >-
-          The API server also has no foreign keys. When we [deleted customers while their orders were being created](references/report.md), orders without a customer remained. That happened although
-          a webhook looked for the customer of each new order, and a controller looked for orders before each deletion.
-          When each deletion also waited for a minute, we found none, but that relies on timing.
       - text: >-
           **What to do.** In each write, include the `resourceVersion` that you have read, so that the API server rejects an outdated write. Then retry with growing pauses, and expect that a few updates still fail.
           With its default pauses, the Go client's `RetryOnConflict` ran out of attempts when many clients wrote at once. Keep data that must change together in one object.
+
+  - id: foreign-keys
+    topic: References between objects
+    finding: Without foreign keys, a delete can leave orphans
+    if: [orphans, waited]
+    blocks:
+      - text: >-
+          The API server lets you delete an object that others refer to. When we [deleted customers while their orders were being created](references/report.md), orders without a customer remained. That happened although
+          a webhook looked for the customer of each new order, and a controller looked for orders before each deletion.
+          When each deletion also waited for a minute, we found none, but that relies on timing.
+      - text: >-
+          **What to do.** Use a database if a reference must never break. Otherwise, combine the webhook with a controller that waits, and let readers tolerate a missing customer.
 
   - id: choice
     topic: A database, or custom resources?
@@ -218,9 +240,11 @@ sections:
       - text: "**Use a database if you need any of these,** and keep only configuration in custom resources:"
       - show: unmetNeeds
       - text: >-
-          **If you need none of them, and the calculator accepts your numbers, start from [the recommended design](../../docs/design.md).** That is a set of manifests that you copy for your own application, and not one of the three backends above. It has the quota, the
-          size limits, the priority level and the narrow role from this article. In a shared cluster, add the webhook that limits writes.
-          Its page links to the tests behind its rules, and to the loads that it carried.
+          **If you need none of them, and the calculator accepts your numbers, start from [the recommended design](../../docs/design.md).** That is a Helm chart and a few rules for your own application, and not one of the three backends above. It has the quota,
+          the priority level and the narrow role from this article. In a shared cluster, add the webhook that limits writes.
+      - text: >-
+          The speeds above are not those of this design. In [kab's published runs of it](../../reports/design.md#loads-that-we-tested), it carried 25 writes per second with 20 watchers for 15 minutes, on two CPU cores.
+          At 50 writes per second, the run could not decide whether the response times met the objective.
       - if: [cascade, restore]
         text: >-
           You also need a backup outside the cluster, because the data do not outlive it. Practise the restore, because [one with kubectl alone lost objects](cluster-loss/report.md).

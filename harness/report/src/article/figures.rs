@@ -11,6 +11,7 @@ use crate::display::labels;
 use crate::display::markdown::escape;
 use crate::display::numbers::{ratio_with_range, rough, with_extremes};
 use crate::display::prose::filled;
+use crate::needs::backends::postgres_version;
 use crate::needs::{Evidence, Test};
 use crate::plot::{Strip, StripGroup};
 
@@ -59,6 +60,12 @@ impl<'a> Figures<'a> {
         match placeholder {
             "cores" => return self.cores(),
             "version" => return self.kubernetes_versions(),
+            "dates" => return self.dates(),
+            "postgresVersion" => {
+                let benchmark = self.passed("postgres")?.run.as_ref()?;
+                let run = self.runs.iter().find(|run| run.name == *benchmark)?;
+                return postgres_version(run).map(str::to_owned);
+            }
             _ => {}
         }
         let (tests, path) = match placeholder.split_once(':') {
@@ -79,6 +86,14 @@ impl<'a> Figures<'a> {
         let fewest = cores().min()?;
         let most = cores().max()?;
         Some(if fewest == most { most.to_string() } else { format!("{fewest} to {most}") })
+    }
+
+    fn dates(&self) -> Option<String> {
+        let days = self.runs.iter().map(|run| run.record.clock.wall.strftime("%F").to_string());
+        let days: BTreeSet<_> = days.collect();
+        let first = days.first()?;
+        let last = days.last()?;
+        Some(if first == last { first.clone() } else { format!("{first} to {last}") })
     }
 
     fn kubernetes_versions(&self) -> Option<String> {

@@ -28,10 +28,8 @@ pub(super) fn files(article: &Article<'_>) -> Vec<(&'static str, String)> {
 fn write(out: &mut String, article: &Article<'_>) -> std::fmt::Result {
     writeln!(out, "# {}", title())?;
     for section in &article.sections {
-        match section.finding {
-            Some(finding) => writeln!(out, "\n## {}: {finding}", section.topic)?,
-            None if section.topic.is_empty() => {}
-            None => writeln!(out, "\n## {}", section.topic)?,
+        if !section.topic.is_empty() {
+            writeln!(out, "\n## {}", section.heading())?;
         }
         for block in &section.blocks {
             match block {
@@ -49,9 +47,21 @@ fn write(out: &mut String, article: &Article<'_>) -> std::fmt::Result {
                 Block::Chart(name, figure) => {
                     writeln!(out, "\n![{}]({name})", escape(&figure.title))?;
                 }
+                Block::Contents => contents(out, article)?,
                 Block::Calculator => writeln!(out, "\n{NO_CALCULATOR}")?,
             }
         }
+    }
+    Ok(())
+}
+
+fn contents(out: &mut String, article: &Article<'_>) -> std::fmt::Result {
+    writeln!(out)?;
+    for section in article.sections.iter().filter(|section| !section.topic.is_empty()) {
+        let heading = section.heading();
+        let mut anchor = heading.to_lowercase().replace(' ', "-");
+        anchor.retain(|letter| letter.is_alphanumeric() || letter == '-');
+        writeln!(out, "- [{heading}](#{anchor})")?;
     }
     Ok(())
 }

@@ -4,6 +4,7 @@
 mod figures;
 mod html;
 mod markdown;
+mod sizes;
 mod source;
 #[cfg(test)]
 mod tests;
@@ -43,7 +44,18 @@ enum Block<'a> {
     Picture(&'a str, &'a Picture),
     /// With the name of its SVG file.
     Chart(&'static str, Box<Figure>),
+    Contents,
     Calculator,
+}
+
+impl Section<'_> {
+    /// Empty for the introduction.
+    fn heading(&self) -> String {
+        match self.finding {
+            Some(finding) => format!("{}: {finding}", self.topic),
+            None => self.topic.to_owned(),
+        }
+    }
 }
 
 pub(crate) fn title() -> &'static str {
@@ -138,12 +150,14 @@ fn block<'a>(
             let figure = Figure {
                 title: title.clone(),
                 description: values.collect(),
-                caption: note.clone(),
+                caption: figures.fill(note)?,
                 legend: Vec::new(),
                 plot: plot::strips(&groups),
             };
             Block::Chart("backends.svg", Box::new(figure))
         }
+        Content::Sizes(texts) => Block::Chart("sizes.svg", Box::new(sizes::figure(texts)?)),
+        Content::Show(Generated::Contents) => Block::Contents,
         Content::Show(Generated::Answer) => Block::Answer(matrix.answer()),
         Content::Show(Generated::UnmetNeeds) => {
             let unmet = matrix.needs.iter().filter(|need| need.needs_a_database());
@@ -163,8 +177,10 @@ fn picture_of<'a>(matrix: &'a Matrix, run: &str) -> Option<&'a Picture> {
 /// Keeps only the text of a link to kab's manual, unless `folder` is in kab's repository.
 fn without_dead_links(markdown: &str, folder: &Path) -> String {
     let folder = std::path::absolute(folder).unwrap_or_default();
-    let exists =
-        |page: &str| folder.ancestors().nth(2).is_some_and(|root| root.join(page).exists());
+    let exists = |link: &str| {
+        let page = link.split_once('#').map_or(link, |(page, _)| page);
+        folder.ancestors().nth(2).is_some_and(|root| root.join(page).exists())
+    };
     let mut text = markdown.to_owned();
     for (event, range) in Parser::new(markdown).into_offset_iter() {
         if let Event::Start(Tag::Link { dest_url, .. }) = event

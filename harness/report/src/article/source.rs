@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use serde::Deserialize;
+use serde_json::{Map, Value};
 
 use crate::needs::Test;
 use crate::plot::FlowColumn;
@@ -39,12 +40,22 @@ pub(super) struct SectionSource {
     pub blocks: Vec<BlockSource>,
 }
 
+/// With `flatten`, serde would ignore a misspelt `if`, and the block would lose its guard.
 #[derive(Deserialize)]
+#[serde(try_from = "Map<String, Value>")]
 pub(super) struct BlockSource {
-    #[serde(default, rename = "if")]
     pub tests: Vec<String>,
-    #[serde(flatten)]
     pub content: Content,
+}
+
+impl TryFrom<Map<String, Value>> for BlockSource {
+    type Error = serde_json::Error;
+
+    fn try_from(mut block: Map<String, Value>) -> Result<Self, Self::Error> {
+        let tests = block.remove("if").map(serde_json::from_value).transpose()?;
+        let content = serde_json::from_value(Value::Object(block))?;
+        Ok(Self { tests: tests.unwrap_or_default(), content })
+    }
 }
 
 #[derive(Deserialize)]
@@ -64,7 +75,19 @@ pub(super) enum Content {
         of: Vec<String>,
         groups: Vec<SpeedGroup>,
     },
+    Sizes(SizesChart),
     Show(Generated),
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct SizesChart {
+    pub title: String,
+    /// After a crash with LISTs, after one with streamed lists, and at rest.
+    pub legend: [String; 3],
+    /// The title of the horizontal axis.
+    pub objects: String,
+    pub note: String,
 }
 
 #[derive(Deserialize)]
@@ -74,11 +97,12 @@ pub(super) struct SpeedGroup {
     pub value: String,
 }
 
-/// The parts that come from the table of needs.
+/// The parts that have no text here.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) enum Generated {
     Answer,
+    Contents,
     UnmetNeeds,
     Calculator,
 }

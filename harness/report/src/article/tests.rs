@@ -1,19 +1,9 @@
 //! Changes stored runs, and checks which passages remain.
 
-use std::sync::LazyLock;
-
 use kab_evidence::record::Verdict;
 
 use super::*;
-use crate::publish::Publication;
-
-static FROZEN: LazyLock<(Matrix, Vec<RunResults>)> = LazyLock::new(|| {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/frozen/published");
-    let publication = Publication::read(&folder).unwrap().unwrap();
-    let runs = publication.results(kab_verdict::reevaluate);
-    let pages = tempfile::tempdir().unwrap();
-    (publication.write(pages.path(), kab_verdict::reevaluate).unwrap(), runs)
-});
+use crate::publish::frozen::SUITE as FROZEN;
 
 /// Returns the Markdown and the HTML, after `change` of the run `watch-storm`.
 fn pages(change: fn(&mut RunResults)) -> Vec<String> {
@@ -59,8 +49,8 @@ fn the_figures_are_those_of_the_runs_and_no_link_leaves_a_folder_outside_the_rep
 #[test]
 fn the_answer_has_paragraphs_and_each_panel_of_a_picture_names_its_number() {
     let [markdown, html]: [String; 2] = pages(|_| ()).try_into().unwrap();
-    assert!(markdown.contains("did not recover.\n\nThese tests had"));
-    assert!(html.contains("did not recover.</p><p>These tests had"));
+    assert!(markdown.contains("load them again.\n\nIn kab"));
+    assert!(html.contains("load them again.</p><p>In kab"));
     assert!(html.contains("✓ kills for lack of memory after one crash: 0"));
     assert!(html.contains("Memory of the API server highest point: "));
 }
@@ -76,4 +66,33 @@ fn another_answer_or_a_missing_family_gets_no_article() {
     let mut smaller = matrix.clone();
     smaller.parts.iter_mut().for_each(|part| part.rows.retain(|row| row.name != "rbac-leak"));
     assert!(!suits(&smaller, runs));
+}
+
+#[test]
+fn the_article_has_its_dates_its_chart_and_a_link_to_each_section() {
+    let [markdown, html]: [String; 2] = pages(|_| ()).try_into().unwrap();
+    assert!(markdown.contains("with runs from 202") && markdown.contains("](sizes.svg)"));
+    assert!(
+        markdown.contains("- [A database, or custom resources?](#a-database-or-custom-resources)")
+    );
+    for section in SOURCE.sections.iter().skip(1) {
+        let id = &section.id;
+        assert!(html.contains(&format!("<li><a href=\"#{id}\">")), "{id}");
+    }
+}
+
+#[test]
+fn a_block_with_a_misspelt_guard_is_rejected() {
+    let is_read = |guard: &str| {
+        let block = serde_json::json!({ "text": "It holds.", guard: ["storm"] });
+        serde_json::from_value::<source::BlockSource>(block).is_ok()
+    };
+    assert_eq!(["if", "iff"].map(is_read), [true, false]);
+}
+
+#[test]
+fn a_link_to_a_heading_of_the_manual_stays_if_its_page_exists() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let text = "[a](../../docs/design.md#install), [b](../../docs/none.md#install)";
+    assert_eq!(without_dead_links(text, folder), "[a](../../docs/design.md#install), b");
 }

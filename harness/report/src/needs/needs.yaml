@@ -29,8 +29,9 @@ answers:
   managed: "On a managed cluster (EKS, GKE, AKS), use a database if you need {needs}."
   # Only if each need that concerns all applications is met.
   suited: |-
-    Custom resources are suitable for a limited number of small objects. In kab's published tests, an API server with 4 GB of memory held 54,000 flat records of 0.3 kB, or 9,000 orders with 20 lines each, and recovered from a crash. With three times as many, it did not recover.
-    These tests had 10 watchers and 5 writes per second, and a priority level let only a few clients list the objects at a time. Storage is a second limit, because some providers, such as Scaleway and OVHcloud, allow a whole cluster only 55 to 400 MB of data.
+    Custom resources can hold tens of thousands of small objects, with a few writes per second. The limit is the API server's memory after a crash, because all clients that watch the objects then load them again.
+    In kab's published tests, an API server with 4 GB recovered with 54,000 flat records of 0.3 kB, while each client reloaded them in one LIST request. With three times as many, those LISTs made it run out of memory. It survived those 162,000 records if the clients used streamed lists, but they needed about four minutes to catch up. Kubernetes' Go client streams by default, but it can fall back to a LIST, so plan with the lower number.
+    Larger objects lower the limit: 9,000 orders with 20 lines each needed nearly as much memory as those 54,000 records. These tests had 10 watchers and 5 writes per second, and the server answered only a few lists at a time, as our recommended design sets it up. Storage is a second limit, because the 54,000 records needed 83 MB in etcd, and some plans of managed clusters allow only 55 to 400 MB.
 
 backends:
   systems: [naive, hardened, conventional]
@@ -45,9 +46,10 @@ backends:
       - { what: CPU time for each of these updates, value: updates.cost.cpuPerOp }
       - { what: Creates at full load, value: creates.rate.achieved }
       - { what: CPU time for each of these creates, value: creates.cost.cpuPerOp }
-      - { what: Median time to their notification, value: creates.delivery.lag.p50 }
+      - { what: Median time to their notification, value: creates.delivery.lag.p50, noRatio: true }
       - { what: Median response time at 50 creates/s, value: steady.response.p50 }
       - { what: Median time to a notification at that rate, value: steady.delivery.lag.p50 }
+      - { what: "CPU time for each create at that rate, with idle work", value: steady.cost.cpuPerOp }
     once: The speeds are from one run, so small differences can be noise.
     repeated: >-
       Each speed is the median of {rounds} rounds, with the lowest and the highest in brackets. The ratios are taken within a round.
@@ -65,8 +67,9 @@ backends:
     cells: [&stateless "gateway, webhook, informer", *stateless, "gateway, PostgreSQL, relay, NATS, consumer"]
   caption: >-
     Where notifications take seconds, the backend has postponed that work, which flatters the rate and the CPU time of its writes.
-    Kubernetes pays for TLS, RBAC, a webhook, and a second write for each create: an Event in the original design, and the quota in the hardened one.
-    PostgreSQL pays for row-level security, an outbox and NATS, but runs without TLS. Both wait for the disk, and share their CPU cores with the clients.
+    That row has no ratio, because the backends ran at different rates. Unless a run turns that off, kab makes NATS wait for the disk after each message, which limits its notifications.
+    Kubernetes pays for TLS, RBAC and a webhook. PostgreSQL {version} pays for row-level security, an outbox and NATS, but runs without TLS.
+    Both wait for the disk, and share their CPU cores with the clients. No read is served from a cache of the application.
 
 # The loads that were carried. `{cores}` names the machine, and how much of it was busy.
 capacity:

@@ -233,7 +233,7 @@ fn a_history_that_avoids_the_finalizer_race_is_no_yes_until_that_race_is_ruled_o
 #[test]
 fn the_answer_names_a_remedy_that_a_managed_cluster_lacks() {
     let mut results = table(&FROZEN);
-    assert!(!answer(&results).reason.contains("managed cluster"));
+    assert!(!answer(&results).reason.contains("On a managed cluster"));
     results.iter_mut().find(|result| result.id == "unique").unwrap().managed = false;
     assert!(answer(&results).reason.ends_with("use a database if you need unique values."));
 }
@@ -260,8 +260,8 @@ fn the_answer_follows_the_verdicts_up_to_no() {
     assert_eq!(with("queries", None).0, "Not known yet.");
     let (verdict, reason, first) = with("transactions", Some(false));
     assert_eq!((verdict.as_str(), first), ("Only for some applications.", "transactions"));
-    assert!(reason.contains("these: transactions.") && reason.contains("suitable"), "{reason}");
-    assert!(!with("durability", None).1.contains("suitable"));
+    assert!(reason.contains("these: transactions.") && reason.contains("can hold"), "{reason}");
+    assert!(!with("durability", None).1.contains("can hold"));
     let (verdict, _, first) = with("durability", Some(false));
     assert_eq!((verdict.as_str(), first), ("No.", "durability"));
 }

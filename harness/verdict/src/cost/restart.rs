@@ -34,7 +34,7 @@ const SKIP_CPU: f64 = 0.5e-6;
 pub struct Restart {
     /// Seconds of CPU time until all watchers are current.
     pub cpu: f64,
-    /// Bytes that LISTs add to the peak memory. Streamed lists add next to none.
+    /// Bytes that LISTs add to the peak memory. The model assumes that streamed lists add none.
     pub lists: f64,
     /// The same if the API server has counted the objects in time. It is lower only if the watchers select a share.
     #[serde(default)]

@@ -19,7 +19,9 @@ fn the_answer_states_and_the_suite_runs_the_last_thousand_objects_that_get_a_yes
     let readme = std::fs::read_to_string(root.join("README.md")).unwrap();
     let answer = readme.split_once("<!-- answer -->").unwrap().1;
     let answer = answer.split_once("<!-- /answer -->").unwrap().0;
-    for condition in ["with 4 GB", "10 watchers and 5 writes per second", "priority level"] {
+    for condition in
+        ["with 4 GB", "10 watchers and 5 writes per second", "only a few lists at a time"]
+    {
         assert!(answer.contains(condition), "{condition}");
     }
     for (name, shape, noun) in [
@@ -49,6 +51,10 @@ fn the_answer_states_and_the_suite_runs_the_last_thousand_objects_that_get_a_yes
             advised.len() > 5 && advised.iter().all(|set| sets(name).contains(set)),
             "{advised:?}"
         );
-        assert!(sets(&format!("{name}-tripled")).contains(&format!("objects={}", 3 * objects)));
+        for larger in ["tripled", "streamed"] {
+            assert!(
+                sets(&format!("{name}-{larger}")).contains(&format!("objects={}", 3 * objects))
+            );
+        }
     }
 }

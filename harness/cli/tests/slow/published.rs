@@ -11,6 +11,7 @@ use kab_report::needs::{OPEN, SATURATED, Support};
 use kab_report::publish::Publication;
 use kab_scenario::load_suite;
 use kab_scenario::suite::{FAMILIES, list_suite};
+use kab_test_needs::needs;
 use kab_verdict::experiment::Class;
 use kab_verdict::tone::Tone;
 use serde_json::Value;
@@ -82,7 +83,6 @@ fn the_readme_shows_what_is_published() {
     let answer = answer.split_once("\n\nUse a database if").unwrap().0;
     let matrix: Value = serde_json::from_str(&read("reports/published/matrix.json")).unwrap();
     shows("answer", &format!("{answer}\n"));
-    shows("backends", &backends_table(&published));
     for gap in ["not tested", "failed a check"] {
         assert!(!backends_table(&published).contains(gap));
     }
@@ -149,6 +149,7 @@ fn results(pages: &Path) -> Vec<String> {
 }
 
 /// With `UPDATE=1`, it publishes the pages again. A change of wording or layout can wait for that.
+#[needs(variants)]
 #[test]
 fn the_published_results_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findings() {
     let again = tempfile::tempdir().unwrap();

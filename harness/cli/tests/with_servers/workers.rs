@@ -93,7 +93,8 @@ fn a_time_namespace_is_another_clock_only_with_an_offset() {
     let is_same = |offset: &str| {
         let mut unshare = std::process::Command::new("unshare");
         unshare.args(["--time", "--fork", "--monotonic", offset]).env("OUTER_CLOCK", &own);
-        let output = unshare.arg(std::env::current_exe().unwrap()).arg(NAME).output().unwrap();
+        unshare.arg(std::env::current_exe().unwrap()).args([NAME, "--include-ignored"]);
+        let output = unshare.output().unwrap();
         assert!(String::from_utf8_lossy(&output.stdout).contains("running 1 test"), "{output:?}");
         output.status.success()
     };

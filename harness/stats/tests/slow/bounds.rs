@@ -51,7 +51,7 @@ fn assert_bounds(
     assert!(rates.available >= available, "{name}: {rates:?}");
 }
 
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn bounds_hold_for_long_series() {
     for known in [exponential(), lognormal(), autocorrelated(), stalls()] {

@@ -55,19 +55,19 @@ fn independent_exponential() {
     assert_coverage(&exponential(), false);
 }
 
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn independent_lognormal() {
     assert_coverage(&lognormal(), false);
 }
 
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn autocorrelated_lognormal() {
     assert_coverage(&autocorrelated(), true);
 }
 
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn bursts_of_stalls() {
     assert_coverage(&stalls(), true);
@@ -86,7 +86,7 @@ fn a_short_run_covers_its_p99() {
 
 /// The ordinary bootstrap assumes independent samples, and covers the median in less than 70 % of
 /// the runs.
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn the_ordinary_bootstrap_fails_on_autocorrelated_samples() {
     let known = autocorrelated();

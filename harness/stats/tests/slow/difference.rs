@@ -48,13 +48,13 @@ fn differences_of_medians() {
     assert_error_rate_and_power(P50);
 }
 
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn differences_of_99th_percentiles() {
     assert_error_rate_and_power(P99);
 }
 
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn differences_of_means() {
     assert_error_rate_and_power(Statistic::Mean);

@@ -33,7 +33,7 @@ fn alarms(statistic: Statistic, times: f64) -> usize {
 }
 
 /// At the promised rate of 1 %, more than 6 alarms in 200 suites have a probability below 0.5 %.
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn equal_suites_hardly_ever_raise_an_alarm() {
     for statistic in [Statistic::Percentile(Percentile::P50), Statistic::Mean] {

@@ -37,7 +37,7 @@ async fn prepare(fixture: &Fixture) -> Api<DynamicObject> {
 }
 
 /// Crashes the operator after each write in turn. Uses processes, because pods would take minutes.
-#[needs(variants)]
+#[needs(nightly)]
 #[tokio::test]
 async fn operator_recovers_from_a_crash_at_any_write() {
     let fixture =

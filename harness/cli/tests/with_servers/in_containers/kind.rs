@@ -69,7 +69,7 @@ fn a_system_in_pods_is_measured_as_one_in_processes() {
     assert_eq!(sandbox.lab_files(), Vec::<std::path::PathBuf>::new());
 }
 
-#[needs(kind)]
+#[needs(long-kind)]
 #[test]
 fn no_container_leaks_after_a_signal_or_a_failed_start() {
     let engine = Engine::find().unwrap();

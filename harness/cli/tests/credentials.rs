@@ -169,6 +169,7 @@ mod with_servers {
         assert!(audit.lines().all(|line| serde_json::from_str::<serde_json::Value>(line).is_ok()));
     }
 
+    #[needs(variants)]
     #[test]
     fn the_repeat_of_a_suspect_gets_the_credentials_of_the_command_line() {
         let sandbox = Sandbox::new();

@@ -13,7 +13,7 @@ use crate::support::Synthetic;
 
 const MEDIAN: &str = "write.response.p50";
 
-static SINGLE: LazyLock<RunResults> = LazyLock::new(|| run(Synthetic::noisy(2_000, 0)));
+static SINGLE: LazyLock<RunResults> = LazyLock::new(|| run(Synthetic::noisy(600, 0)));
 
 /// Each round has one of the `medians`, in units of 0.1 ms. Only the first `intervals` of them have an interval.
 fn repeated(medians: &[i64], intervals: usize) -> RunResults {

@@ -97,6 +97,7 @@ fn the_pages_of_a_whole_night_have_one_index_and_no_dead_link() {
     assert!(!night.join("local/quickstart/report.html").exists(), "a finished run was drawn again");
 }
 
+#[needs(variants)]
 #[test]
 fn a_night_is_red_for_a_repeated_or_missing_scenario_until_that_is_accepted() {
     let sandbox = Sandbox::new();
@@ -154,6 +155,7 @@ fn the_families_have_a_night_and_a_reference_of_their_own() {
     );
 }
 
+#[needs(variants)]
 #[test]
 fn two_jobs_share_a_night_and_keep_the_references_of_a_whole_one() {
     let sandbox = Sandbox::new();

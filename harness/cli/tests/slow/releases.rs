@@ -52,6 +52,7 @@ fn scenario_file(block: &Block) -> Option<&str> {
     block.title().filter(|_| block.text.contains("\nkind: Scenario\n"))
 }
 
+#[needs(variants)]
 #[test]
 fn the_scenarios_and_fragments_of_each_manual_pass_a_dry_run() {
     assert_each("yaml", |sandbox, block| {

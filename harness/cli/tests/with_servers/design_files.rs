@@ -37,7 +37,7 @@ pub(super) fn order(name: &str) -> Value {
     })
 }
 
-#[needs(kubectl)]
+#[needs(kubectl, variants)]
 #[test]
 fn kubectl_works_with_the_files_of_the_manual() {
     let sandbox = Sandbox::new();

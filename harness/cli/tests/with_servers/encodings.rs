@@ -30,6 +30,7 @@ fn assert_decoded(ops: &[OpRecord], step: &str) {
     assert!(own.iter().all(|op| op.uid.is_some() && op.rv.is_some()), "{step}");
 }
 
+#[needs(variants)]
 #[test]
 fn built_in_kinds_use_protobuf_and_cbor_falls_back_to_json() {
     let sandbox = Sandbox::new();

@@ -166,6 +166,7 @@ fn copies_are_made_with_access_to_etcd() {
     assert_eq!(sandbox.record().verdicts[0].verdict, Verdict::Confirmed, "{}", ended.stderr);
 }
 
+#[needs(variants)]
 #[test]
 fn copies_are_made_without_access_to_etcd_too() {
     let sandbox = Sandbox::new();
@@ -176,6 +177,7 @@ fn copies_are_made_without_access_to_etcd_too() {
     assert_eq!(cluster.status(copy), 404);
 }
 
+#[needs(variants)]
 #[test]
 fn an_installed_crd_needs_consent_and_stays_unchanged() {
     let sandbox = Sandbox::new();
@@ -269,6 +271,7 @@ fn an_account_needs_the_permissions_that_kab_names() {
     assert_listed_permissions_suffice(Some(ComponentSpec::default()), &extra_args);
 }
 
+#[needs(variants)]
 #[test]
 fn without_a_controller_manager_an_account_needs_more_and_kab_names_it() {
     assert_listed_permissions_suffice(None, &["--system", "hardened"]);

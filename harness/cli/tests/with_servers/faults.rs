@@ -139,6 +139,7 @@ fn killed_kab() {
     assert_eq!(sandbox.lab_files(), Vec::<PathBuf>::new());
 }
 
+#[needs(variants)]
 #[test]
 fn interrupted_while_the_cluster_starts() {
     let sandbox = Sandbox::new();

@@ -225,6 +225,7 @@ fn each_verb_is_in_the_table_and_each_case_is_a_valid_scenario() {
     }
 }
 
+#[needs(variants)]
 #[test]
 fn an_earlier_success_hides_no_problem_when_the_server_is_down() {
     let mistakes =

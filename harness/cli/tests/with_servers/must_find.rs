@@ -89,6 +89,7 @@ fn start_cluster(sandbox: &Sandbox) -> Cluster {
     cluster
 }
 
+#[needs(variants)]
 #[test]
 fn a_defect_of_the_webhook_and_one_of_the_informer_are_found() {
     let cluster = SharedCluster::take();

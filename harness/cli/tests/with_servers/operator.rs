@@ -12,6 +12,7 @@ const CRD: &str = include_str!("../coupons.crd.yaml");
 const SMALLEST_ROLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/smallest-role.yaml");
 const OWN_OBJECTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/own-objects.yaml");
 
+#[needs(variants)]
 #[test]
 fn webhooks_status_and_conditions_of_own_objects_work() {
     let sandbox = Sandbox::new();
@@ -93,6 +94,7 @@ fn the_folder_of_a_project_is_enough() {
     assert!(String::from_utf8_lossy(&unbuilt.stderr).contains("bin/manager does not exist"));
 }
 
+#[needs(variants)]
 #[test]
 fn planted_faults_of_an_operator_are_found_and_no_others() {
     let sandbox = Sandbox::new();

@@ -10,7 +10,7 @@ use crate::common::Sandbox;
 const SUITE: &str = concat!("suite:", env!("CARGO_MANIFEST_DIR"), "/tests/operator-suite.yaml");
 const CHILDREN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/operator-children.yaml");
 
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn planted_bugs_are_named_and_correct_operators_pass() {
     let sandbox = Sandbox::new();
@@ -111,6 +111,7 @@ fn an_operator_can_wait_for_its_first_child_and_needs_storage_that_can_grow() {
     assert!(gaps[0].contains("allowVolumeExpansion"), "{gaps:?}");
 }
 
+#[needs(variants)]
 #[test]
 fn after_the_time_limit_each_wrong_state_is_repeated_once() {
     let sandbox = Sandbox::new();

@@ -17,6 +17,7 @@ use kab_history::Anomaly::{
     self, DeletedObjectReturns, DroppedEvent, LostWrite, StaleRead, TornList,
 };
 use kab_lab::certificate::for_hosts;
+use kab_test_needs::needs;
 use serde_json::{Value, json};
 use tokio::sync::{Barrier, RwLock};
 
@@ -237,6 +238,7 @@ async fn start(cluster: &Cluster, sandbox: &Sandbox) -> (Arc<Proxy>, Value) {
     (proxy, config)
 }
 
+#[needs(variants)]
 #[test]
 fn each_planted_anomaly_is_found_and_named() {
     let sandbox = Sandbox::new();

@@ -1,6 +1,7 @@
 //! Runs `kab run quickstart` end to end, and checks its verdicts, report files, exit code and cleanup.
 
 use kab_evidence::record::{RunState, Verdict};
+use kab_test_needs::needs;
 
 use super::shared_cluster::SharedCluster;
 use crate::common::{SHORT_QUICKSTART, Sandbox};
@@ -91,6 +92,7 @@ fn a_dry_run_starts_nothing() {
     assert!(!sandbox.out().exists());
 }
 
+#[needs(variants)]
 #[test]
 fn too_few_samples_are_inconclusive_and_exit_3() {
     let sandbox = Sandbox::new();

@@ -29,6 +29,7 @@ fn an_own_crd_keeps_its_status_its_counter_and_its_restored_objects() {
 
 const ROLLING: &str = "harness/cli/tests/with_servers/rolling.yaml";
 
+#[needs(variants)]
 #[test]
 fn loads_replace_their_objects_and_requests_send_their_fields() {
     let sandbox = Sandbox::new();
@@ -39,6 +40,7 @@ fn loads_replace_their_objects_and_requests_send_their_fields() {
     assert_eq!(verdicts, [Verdict::Confirmed; 2], "{}", output.stderr);
 }
 
+#[needs(variants)]
 #[test]
 fn a_field_that_an_item_lacks_stops_the_run() {
     let sandbox = Sandbox::new();

@@ -1,6 +1,7 @@
 //! Tests `--system`, which compares several systems in one run.
 
 use kab_evidence::folder::RunFolder;
+use kab_test_needs::needs;
 
 use crate::common::{KabProcess, SHORT_QUICKSTART, Sandbox};
 
@@ -11,6 +12,7 @@ fn start(sandbox: &Sandbox, systems: &str) -> KabProcess {
     sandbox.run(&["quickstart", "--system", systems], &[&SHORT_QUICKSTART[..], &[REST]].concat())
 }
 
+#[needs(variants)]
 #[test]
 fn two_systems_make_one_report_with_a_column_for_each() {
     let sandbox = Sandbox::new();

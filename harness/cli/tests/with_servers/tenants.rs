@@ -9,6 +9,7 @@ use crate::common::Sandbox;
 
 const SCENARIO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/with_servers/tenants.yaml");
 
+#[needs(variants)]
 #[test]
 fn counts_checks_and_the_cleanup_cover_all_namespaces_and_spare_those_of_the_user() {
     let sandbox = Sandbox::new();

@@ -152,6 +152,7 @@ fn two_systems_keep_their_addresses_and_data_until_they_are_removed() {
     assert_no_files(&sandbox);
 }
 
+#[needs(variants)]
 #[test]
 fn a_start_that_fails_or_is_interrupted_leaves_nothing() {
     let sandbox = Sandbox::new();

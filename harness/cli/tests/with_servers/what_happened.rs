@@ -9,6 +9,7 @@ use crate::common::{Sandbox, validity_problems};
 const SCENARIO: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/tests/with_servers/what-happened.yaml");
 
+#[needs(variants)]
 #[test]
 fn idle_writes_are_counted_deletes_continue_and_a_frozen_server_has_no_current_watchers() {
     let sandbox = Sandbox::new();

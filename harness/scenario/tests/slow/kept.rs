@@ -8,6 +8,7 @@ use kab_scenario::suite::list_suite;
 use kab_scenario::{Plan, Style, load, load_suite, load_text};
 use kab_test_needs::needs;
 
+#[needs(variants)]
 #[test]
 fn old_scenarios_can_be_planned() {
     let kept = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept"));

@@ -8,6 +8,7 @@ use kab_backend::defect::Defect;
 use kab_backend::entity::Todo;
 use kab_backend::system::System;
 use kab_evidence::span::Span;
+use kab_test_needs::needs;
 use kube::api::{Api, DeleteParams, Patch, PatchParams};
 use rustix::process::Signal;
 use serde_json::json;
@@ -236,6 +237,7 @@ async fn expired_position_causes_a_relist() {
 }
 
 /// After it regains a lost Lease, the informer trusts its own progress over the Lease's older one.
+#[needs(variants)]
 #[tokio::test]
 async fn regained_lease_causes_no_duplicates() {
     let (instance, mut subscriber) = setup("regained").await;
@@ -282,6 +284,7 @@ async fn only_the_leader_notifies() {
     assert_eq!(subscriber.unread(), 0);
 }
 
+#[needs(variants)]
 #[tokio::test]
 async fn replica_replaces_an_unresponsive_leader() {
     let mut subscriber = Subscriber::new().await;

@@ -92,6 +92,7 @@ async fn webhook_fails_closed() {
     todos.delete("before", &DeleteParams::default()).await.unwrap();
 }
 
+#[needs(variants)]
 #[tokio::test]
 async fn webhook_outage_does_not_affect_other_instances() {
     let (one, other) = tokio::join!(Instance::hardened("kab01"), Instance::hardened("kab02"));

@@ -60,6 +60,7 @@ async fn deploy(plane: &ControlPlane, namespace: &str, stale_reads: bool) -> Ins
     instance
 }
 
+#[needs(variants)]
 #[tokio::test]
 async fn an_outage_gives_marked_reads_and_rejects_only_unsent_writes() {
     let plane = ControlPlane::start().await;

@@ -4,6 +4,7 @@ use http_body_util::Full;
 use kab_apps::webhook::Budget;
 use kab_backend::entity::Todo;
 use kab_backend::system::System;
+use kab_test_needs::needs;
 use kube::api::{Api, DeleteParams, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 
@@ -90,6 +91,7 @@ async fn an_empty_budget_blocks_neither_administrators_nor_finalizers() {
     assert_eq!(status(tenant.get("a").await), 404);
 }
 
+#[needs(variants)]
 #[tokio::test]
 async fn a_create_also_pays_for_the_writes_of_the_quota() {
     let (_instance, tenant) = deploy("budget-creates", 6000).await;
@@ -99,6 +101,7 @@ async fn a_create_also_pays_for_the_writes_of_the_quota() {
     }
 }
 
+#[needs(variants)]
 #[tokio::test]
 async fn deletes_pay_for_the_versions_that_they_store_but_a_first_one_always_passes() {
     let (instance, tenant) = deploy("budget-deletes", 50_000).await;

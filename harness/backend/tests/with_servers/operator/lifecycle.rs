@@ -6,6 +6,7 @@ use kab_backend::operator::{FIRST, instance_spec};
 use kab_backend::system::System;
 use kab_evidence::id::OpId;
 use kab_evidence::span::Span;
+use kab_test_needs::needs;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 
@@ -220,6 +221,7 @@ pub async fn upgrade_does_not_affect_other_instances(runtime: PodRuntime) {
     fixture.assert_removed("upgraded", "kab02").await;
 }
 
+#[needs(variants)]
 #[tokio::test]
 async fn two_instances_live_side_by_side() {
     for defects in [Defects::none(), Defects::none().with(Defect::SharedWebhook, true)] {

@@ -56,8 +56,10 @@ on_both_runtimes! {
     lifecycle::instance_is_created_and_fully_removed,
     #[needs(variants)]
     lifecycle::upgrade_does_not_affect_other_instances,
+    #[needs(variants)]
     lifecycle::size_and_version_are_rolled_out,
     #[needs(variants)]
     lifecycle::rejected_objects_appear_in_conditions,
+    #[needs(variants)]
     rotation::rotation_fails_no_write,
 }

@@ -160,6 +160,7 @@ fn objects_from_a_file_get_the_old_defaults_and_need_their_managed_fields() {
     assert!(inspected.text.contains("--show-managed-fields"), "{}", inspected.text);
 }
 
+#[needs(variants)]
 #[test]
 fn copies_are_unreadable_on_disk_and_deleted_after_ctrl_c() {
     let shop =
@@ -188,6 +189,7 @@ const COSTLY: &str = "{ type: object, properties: { tags: { type: array, items: 
     x-kubernetes-validations: [{ rule: 'self.all(a, self.exists_one(b, a.contains(b)))' }] } } }";
 const TEXT: &str = "{ type: object, properties: { text: { type: string } } }";
 
+#[needs(variants)]
 #[test]
 fn the_api_server_decides_about_each_crd_of_a_bundle() {
     let sandbox = Sandbox::new();

@@ -15,6 +15,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use kab_evidence::record::{RunRecord, RunState};
+use kab_test_needs::needs;
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngSeed, TestRunner};
 use rustix::process::Signal;
@@ -181,6 +182,7 @@ fn try_case(case: &Case, cluster: &Cluster) -> Result<Vec<String>, String> {
 }
 
 /// Reports each failing case as it is, because shrinking would take seconds for each attempt.
+#[needs(variants)]
 #[test]
 #[allow(clippy::print_stderr, reason = "a long search shows its progress")]
 fn what_the_dry_run_accepts_runs_and_counts_right() {

@@ -224,7 +224,7 @@ fn faults(sets: &[RuleSet]) -> Vec<String> {
     faults
 }
 
-#[needs(kubectl)]
+#[needs(kubectl, variants)]
 #[test]
 fn each_permission_that_kubectl_confirms_is_a_leak_or_named_as_untried() {
     let config = super::config(SEEDED_SETS);

@@ -10,6 +10,7 @@ use futures::future::join_all;
 use http::Method;
 use kab_lab::assets::Finder;
 use kab_lab::progress::Silent;
+use kab_test_needs::needs;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed, TestRunner};
 use serde_json::{Value, json};
@@ -127,6 +128,7 @@ async fn check_object(
     Ok(())
 }
 
+#[needs(variants)]
 #[test]
 #[allow(clippy::print_stdout, reason = "the nightly log shows how much was tried")]
 fn the_api_server_agrees_with_each_change_that_ends_with_0() {

@@ -1,5 +1,6 @@
 //! Properties of the checks that apply the rules of the budgets. `your_case/properties.rs` of the reports has those of the calculator.
 
+use kab_test_needs::needs;
 use kab_verdict::cost::{CostModel, RULES, Shape, Workload};
 use proptest::prelude::*;
 
@@ -94,6 +95,7 @@ fn size_after(words: &str, text: &str) -> String {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(50))]
 
+    #[needs(variants)]
     #[test]
     fn more_load_or_less_memory_never_gives_a_milder_answer(load in loads(40.0), factor in 2..6_u64) {
         let before = load.answers();

@@ -28,7 +28,7 @@ fn install_crd_with_dead_conversion(cluster: &Cluster) {
     cluster.create("/apis/a.test/v1/namespaces/default/notes", &note);
 }
 
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn results_come_first_the_blocker_is_named_and_other_runs_only_mention_the_leftovers() {
     let sandbox = Sandbox::new();

@@ -262,7 +262,7 @@ fn assert_listed_permissions_suffice(
     assert_eq!(sandbox.lab_files(), Vec::<PathBuf>::new());
 }
 
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn an_account_needs_the_permissions_that_kab_names() {
     // The same control plane as `kab up` starts. Direct loads use service accounts with a separate role.

@@ -120,7 +120,7 @@ impl Setup {
     }
 }
 
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn every_connection_takes_the_configured_way() {
     let setup = Setup::start(Sandbox::new(), "goaway-chance", "0.02");

@@ -88,7 +88,7 @@ fn a_kill_that_ends_the_steps_is_a_result_and_confirms_nothing_else() {
     assert!(sandbox.read("report.md").contains("could evaluate these control checks"));
 }
 
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn a_wrong_manifest_after_a_kill_is_not_blamed_on_the_memory() {
     let sandbox = Sandbox::new();
@@ -106,7 +106,7 @@ fn a_wrong_manifest_after_a_kill_is_not_blamed_on_the_memory() {
 }
 
 /// The first API server rejects the manifest while the second one waits for its restart.
-#[needs(variants)]
+#[needs(nightly)]
 #[test]
 fn an_invalid_request_counts_even_during_an_outage() {
     let sandbox = Sandbox::new();

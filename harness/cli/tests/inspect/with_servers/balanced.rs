@@ -27,7 +27,7 @@ async fn round_robin(servers: [String; 2]) -> String {
     url
 }
 
-#[needs(variants)]
+#[needs(nightly)]
 #[tokio::test(flavor = "multi_thread")]
 async fn no_result_depends_on_the_server_that_kab_reaches() {
     let plane = Plane::start(1).await;

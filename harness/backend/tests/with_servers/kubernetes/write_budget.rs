@@ -5,7 +5,7 @@ use kab_apps::webhook::Budget;
 use kab_backend::entity::Todo;
 use kab_backend::system::System;
 use kab_test_needs::needs;
-use kube::api::{Api, DeleteParams, Patch, PatchParams, PostParams};
+use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 
 use crate::support::{Instance, SystemConfig, exchange, todo};
@@ -36,7 +36,14 @@ fn status<T>(result: kube::Result<T>) -> u16 {
     }
 }
 
+/// The API server first tries a patch on its cached object. If that is outdated, it calls the webhook twice.
+/// A consistent LIST waits until the cache is current.
+async fn await_cache(todos: &Api<Todo>) {
+    todos.list(&ListParams::default()).await.unwrap();
+}
+
 async fn patch_metadata(todos: &Api<Todo>, metadata: Value) -> u16 {
+    await_cache(todos).await;
     status(
         todos
             .patch("a", &PatchParams::default(), &Patch::Merge(json!({ "metadata": metadata })))
@@ -57,6 +64,7 @@ async fn each_stored_write_counts_with_the_whole_object() {
     // The second of these changes nothing.
     assert_eq!([label(&tenant, "one").await, label(&tenant, "one").await], [200, 200]);
     let noted = Patch::Merge(json!({ "status": { "lastNotified": WHEN } }));
+    await_cache(&tenant).await;
     tenant.patch_status("a", &PatchParams::default(), &noted).await.unwrap();
     assert_eq!(label(&tenant, "two").await, 429);
     tenant.create(&dry_run, &large("b")).await.unwrap();

@@ -116,7 +116,7 @@ function neededMemory(estimate, { streamed }, queued) {
 
 function recoveryText(ends, input, queued) {
   const memory = (withLevel) => range(size, ends, (end) => withLists(end, withLevel));
-  const needs = input.streamed ? `The bar assumes that streamed lists add no memory, although they added two fifths in our largest test. If the clients fall back to a LIST, this watch storm needs up to ${memory(queued)}.`
+  const needs = input.streamed ? `The bar assumes that streamed lists add no memory, although they added 30 to 45 % in our largest tests. If the clients fall back to a LIST, this watch storm needs up to ${memory(queued)}.`
     : memory(true) === memory(false) ? `This watch storm needs ${memory(queued)}.`
     : queued ? `With the priority level, this watch storm needs ${memory(true)}; without it, ${memory(false)}.`
     : `This watch storm needs ${memory(false)}, or ${memory(true)} with the priority level.`;

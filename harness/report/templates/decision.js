@@ -8,6 +8,7 @@ const VERDICTS = {
   remedy: 'Yes, with these remedies.', yes: 'Yes.',
 };
 const rank = ({ kind }) => [...Object.keys(VERDICTS), 'note'].indexOf(kind);
+const isYes = (decision) => rank(decision) >= rank({ kind: 'remedy' });
 
 const MANAGED = {
   kind: 'note', title: 'Managed cluster',
@@ -117,7 +118,7 @@ function decideCase(needs, model, input) {
   if (budget) points.push(TENANTS);
   points.sort((a, b) => rank(a) - rank(b));
   const [worst] = [budget ?? [], points].flat().sort((a, b) => rank(a) - rank(b));
-  const fits = budget && rank(worst) >= rank({ kind: 'remedy' });
+  const fits = budget && isYes(worst);
   const reasons = [
     fits ? `The fullest budget: ${budget.title}, ${range(amount, budget.shares, (share) => 100 * share)} % full.` : `What decides: ${worst.title}.`,
     (fits || worst === budget) && budget.cause,
@@ -128,8 +129,6 @@ function decideCase(needs, model, input) {
   const verdict = fits && load.neededMemory ? `Yes, with these remedies and ${size(load.neededMemory)} of memory.` : VERDICTS[worst.kind];
   return { budgets: [], extrapolated: [], command: '', differences: [], ...load, points, kind: worst.kind, verdict, reason: reasons.filter(Boolean).join(' ') };
 }
-
-const isYes = (decision) => rank(decision) >= rank({ kind: 'remedy' });
 
 // The whole numbers with at most two significant digits, which are as exact as the model.
 const ROUND_NUMBERS = [0, 1, 2, 3, 4, 5, 6, 7].flatMap((zeros) =>

@@ -22,6 +22,11 @@ pub fn headless(chromium: &Path, folder: &Path) -> Command {
         "--disable-background-networking",
         "--disable-component-update",
         "--disable-sync",
+        // Extensions, and the pages that draw the browser's own toolbar, would each start a process.
+        "--disable-extensions",
+        "--disable-component-extensions-with-background-pages",
+        "--disable-field-trial-config",
+        "--disable-features=SpareRendererForSitePerProcess,WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI",
         // A probe changes the URL hundreds of times within seconds.
         "--disable-ipc-flooding-protection",
         "--allow-file-access-from-files",

@@ -52,11 +52,7 @@ const NEEDS: &[Need] = {
         ),
         need("duckdb", "Python with pip, to install DuckDB", With(&["pip3"])),
         need("no-nerdctl", "a machine without a working `nerdctl`", Without("nerdctl")),
-        need(
-            "variants",
-            "time for further variants of a feature, and for long simulations",
-            OnRequest,
-        ),
+        need("variants", "time for further variants of a feature", OnRequest),
         need("root", "root, with the permission to mount", OnRequest),
         need("kind", "a container engine that runs as root", OnRequest),
         need(

@@ -1,6 +1,8 @@
 //! Tests `--servers containers`: PostgreSQL and NATS are measured like processes, and removed afterwards.
 //!
 //! The tests use the official images unless the engine has only those from `kind-config/servers-stand-in`.
+//!
+//! There are only two, because each blocks a test thread while it waits for the test on kind.
 
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::Verdict;
@@ -60,31 +62,25 @@ fn assert_measured(sandbox: &Sandbox, ended: &KabOutput, as_root: bool) {
 
 #[needs(server-images, root)]
 #[test]
-fn servers_in_containers_are_measured_as_processes_are() {
+fn servers_in_containers_are_measured_as_processes_are_but_disk_writes_need_root() {
     let (engine, images) = images();
     let sandbox = Sandbox::with_containers();
     let before = engine_resources(&engine);
     let ended = sandbox.repeat_if_late(|| start(&sandbox, &images, &[]).wait());
     assert_measured(&sandbox, &ended, true);
     assert_eq!(engine_resources(&engine), before);
-}
 
-#[needs(server-images)]
-#[test]
-fn without_root_faults_work_and_disk_writes_are_unavailable() {
-    let (engine, images) = images();
-    let sandbox = Sandbox::with_containers();
-    let before = engine_resources(&engine);
-    let user = EngineUser::new(&sandbox, &engine);
+    let home = Sandbox::new();
+    let user = EngineUser::new(&home, &engine);
     let scenario = include_str!("../../server-containers.yaml");
-    let ended = sandbox.repeat_if_late(|| user.run(scenario, &options(&images)).wait());
-    assert_measured(&sandbox, &ended, false);
+    let ended = home.repeat_if_late(|| user.run(scenario, &options(&images)).wait());
+    assert_measured(&home, &ended, false);
     assert_eq!(engine_resources(&engine), before);
 }
 
 #[needs(server-images)]
 #[test]
-fn a_killed_server_invalidates_the_run_and_clean_removes_leaked_containers() {
+fn a_kill_or_a_wrong_image_is_reported_and_leaves_no_container() {
     let (engine, images) = images();
     let sandbox = Sandbox::with_containers();
     let before = engine_resources(&engine);
@@ -112,14 +108,8 @@ fn a_killed_server_invalidates_the_run_and_clean_removes_leaked_containers() {
     let problems = &sandbox.record().cells[0].validity.invalid_because;
     assert!(problems.iter().any(|problem| problem.contains("nats-server")), "{problems:?}");
     assert_eq!(engine_resources(&engine), before);
-}
 
-#[needs(server-images)]
-#[test]
-fn a_wrong_image_is_an_error_that_names_the_option() {
-    let (engine, images) = images();
-    let sandbox = Sandbox::with_containers();
-    let before = engine_resources(&engine);
+    std::fs::remove_dir_all(sandbox.out()).unwrap();
     let wrong = Images { postgres: images.nats.clone(), ..images };
     let ended = start(&sandbox, &wrong, &[]).wait();
     assert_eq!(ended.code, Some(4), "{}", ended.stderr);

@@ -20,7 +20,7 @@ kind: Scenario
 metadata: { name: matrix, summary: Two short cells. }
 spec:
   question: Is every write stored?
-  systems: [naive]
+  systems: [naive, conventional]
   matrix:
     rate: { path: steps.write.load.rate, values: [20/s, 40/s] }
   steps:
@@ -37,6 +37,9 @@ spec:
       refuted: write.stored.missing > 0
 ";
 
+/// For tests of the record. Its servers start in a fraction of the CPU time that a control plane needs.
+const CONVENTIONAL: &str = "conventional";
+
 /// The progress messages of [`MATRIX`] after which kab may be killed.
 const MILESTONES: [&str; 9] = [
     "cell 1 of 2",
@@ -50,12 +53,12 @@ const MILESTONES: [&str; 9] = [
     "cell 2 of 2",
 ];
 
-fn start(sandbox: &Sandbox) -> KabProcess {
+fn start(sandbox: &Sandbox, system: &str) -> KabProcess {
     let file = sandbox.path().join("matrix.yaml");
     std::fs::write(&file, MATRIX).unwrap();
     let out = sandbox.out();
     let args = ["run", file.to_str().unwrap(), "--seed", "7", "--out", out.to_str().unwrap()];
-    KabProcess::start(sandbox.kab(&args))
+    KabProcess::start(sandbox.kab(&[&args[..], &["--system", system]].concat()))
 }
 
 fn resume(sandbox: &Sandbox) -> KabProcess {
@@ -83,12 +86,12 @@ fn assert_reportable(sandbox: &Sandbox) {
 }
 
 /// Asserts that the run was resumed `parts` times, and has each cell exactly once, with valid evidence.
-fn assert_complete(sandbox: &Sandbox, parts: usize) {
+fn assert_complete(sandbox: &Sandbox, system: &str, parts: usize) {
     let record = sandbox.record();
     assert_eq!(record.state, RunState::Complete);
-    let cells: BTreeSet<_> = record.cells.iter().map(|cell| cell.id.as_str()).collect();
+    let cells: BTreeSet<_> = record.cells.iter().map(|cell| cell.id.clone()).collect();
     assert_eq!(record.cells.len(), 2);
-    assert_eq!(cells, BTreeSet::from(["naive-rate=20_s", "naive-rate=40_s"]));
+    assert_eq!(cells, BTreeSet::from([20, 40].map(|rate| format!("{system}-rate={rate}_s"))));
     assert!(record.validity.is_valid(), "{:?}", record.validity);
     for cell in &record.cells {
         // Send delays on a busy machine are unrelated to durability.
@@ -142,7 +145,7 @@ fn killed_and_resumed(seed: u64) {
         let n = (state ^ (state >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
         MILESTONES[usize::try_from(n >> 33).unwrap() % MILESTONES.len()]
     };
-    let mut kab = start(&sandbox);
+    let mut kab = start(&sandbox, "naive");
     let mut parts = 0;
     for _ in 0..3 {
         let moment = moment();
@@ -158,14 +161,14 @@ fn killed_and_resumed(seed: u64) {
     }
     let ended = kab.wait();
     assert!(matches!(ended.code, Some(0 | 3)), "{:?}: {}", ended.code, ended.stderr);
-    assert_complete(&sandbox, parts);
+    assert_complete(&sandbox, "naive", parts);
 }
 
 #[needs(variants)]
 #[test]
 fn resume_keeps_finished_cells_and_sets_unfinished_ones_aside() {
     let sandbox = Sandbox::new();
-    let mut kab = start(&sandbox);
+    let mut kab = start(&sandbox, CONVENTIONAL);
     kab.await_line("cell 2 of 2");
     kab.await_line(r#"step "write""#);
     // A second kab on the same run is rejected. Pause the first, so that it is still in this step when it is killed.
@@ -178,21 +181,21 @@ fn resume_keeps_finished_cells_and_sets_unfinished_ones_aside() {
     let mut before = sandbox.record();
     before.kab_version = "0.1.0".into();
     RunFolder::open(&sandbox.out()).unwrap().write_record(&before).unwrap();
-    let first = sandbox.out().join("cells/naive-rate=20_s/ops.jsonl");
+    let first = sandbox.out().join("cells/conventional-rate=20_s/ops.jsonl");
     let first_before = std::fs::read(&first).unwrap();
 
     let mut kab = resume(&sandbox);
     kab.await_line("cell 2 of 2");
     let ended = kab.wait();
     assert!(matches!(ended.code, Some(0 | 3)), "{}", ended.stderr);
-    assert_complete(&sandbox, 1);
+    assert_complete(&sandbox, CONVENTIONAL, 1);
     let record = sandbox.record();
     assert_eq!(record.cells[0].steps, before.cells[0].steps);
     assert_eq!((record.cells[0].part, record.cells[1].part), (0, 1));
     assert_eq!(std::fs::read(&first).unwrap(), first_before);
     let aside = &record.resumed[0].set_aside;
     assert_eq!(aside.len(), 1);
-    assert_eq!(aside[0].cell.id, "naive-rate=40_s");
+    assert_eq!(aside[0].cell.id, "conventional-rate=40_s");
     let left = sandbox.out().join(aside[0].folder.as_ref().unwrap());
     assert!(left.join("ops.jsonl").is_file());
     let report = sandbox.read("report.md");
@@ -211,7 +214,7 @@ fn resume_rejects_missing_changed_and_locked_runs() {
     let nothing = sandbox.output(&["resume", out.to_str().unwrap()]);
     assert!(assert_exit(&nothing, 2).contains("is not a run folder"));
 
-    let mut kab = start(&sandbox);
+    let mut kab = start(&sandbox, "naive");
     kab.await_line("starting etcd");
     kill(&sandbox, kab);
     let assert_rejected = |args: &[&str], message: &str| {
@@ -242,7 +245,7 @@ fn resume_rejects_missing_changed_and_locked_runs() {
 fn an_interrupted_run_keeps_its_verdicts_and_resumes() {
     let sandbox = Sandbox::new();
     let ended = sandbox.repeat_if_late(|| {
-        let mut kab = start(&sandbox);
+        let mut kab = start(&sandbox, CONVENTIONAL);
         kab.await_line("cell 2 of 2");
         kab.await_line(r#"step "write""#);
         kab.signal(Signal::INT);
@@ -258,6 +261,6 @@ fn an_interrupted_run_keeps_its_verdicts_and_resumes() {
     assert_eq!(verdicts, [Verdict::Confirmed, Verdict::Inconclusive], "{:#?}", record.verdicts);
     let ended = resume(&sandbox).wait();
     assert!(matches!(ended.code, Some(0 | 3)), "{}", ended.stderr);
-    assert_complete(&sandbox, 1);
+    assert_complete(&sandbox, CONVENTIONAL, 1);
     assert_eq!(sandbox.record().resumed[0].found, RunState::Interrupted);
 }

@@ -7,7 +7,7 @@ use kab_evidence::record::{RunState, Verdict};
 use kab_test_needs::needs;
 use rustix::process::Signal;
 
-use crate::common::{Sandbox, assert_exit, kill, validity_problems};
+use crate::common::{SHORT_QUICKSTART, Sandbox, assert_exit, kill, validity_problems};
 
 /// Leaves time for the fault after the message that the step has begun, also on a busy machine.
 const LOAD: &str = "steps.write.load.duration=4s";
@@ -87,9 +87,10 @@ fn killed_webhook_gateway_and_informer() {
     assert_kill_invalidates_run(&["webhook", "gateway", "informer"]);
 }
 
-fn assert_signal_interrupts_run(signal: Signal) {
+fn assert_signal_interrupts_run(signal: Signal, system: &str) {
     let sandbox = Sandbox::new();
-    let mut kab = sandbox.short_quickstart(&[LOAD, SETTLE]);
+    let sets = [&SHORT_QUICKSTART[..], &[LOAD, SETTLE]].concat();
+    let mut kab = sandbox.run(&["quickstart", "--system", system], &sets);
     kab.await_line(r#"step "write""#);
     let ports = sandbox.ports();
     kab.signal(signal);
@@ -106,13 +107,13 @@ fn assert_signal_interrupts_run(signal: Signal) {
 
 #[test]
 fn interrupted() {
-    assert_signal_interrupts_run(Signal::INT);
+    assert_signal_interrupts_run(Signal::INT, "naive");
 }
 
 #[needs(variants)]
 #[test]
 fn terminated() {
-    assert_signal_interrupts_run(Signal::TERM);
+    assert_signal_interrupts_run(Signal::TERM, "conventional");
 }
 
 #[test]

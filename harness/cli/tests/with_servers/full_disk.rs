@@ -121,9 +121,10 @@ fn a_full_evidence_disk_fails_the_run_and_names_the_file() {
     // Long enough that only the full disk can end the run.
     let long = "steps.write.load.duration=600s";
     let args = ["run", "quickstart", "--seed", "1", "--out", out_text, "--set", long];
-    let mut kab = KabProcess::start(
-        sandbox.kab(&[&args[..], &["--set", "steps.fill.seed.count=20"]].concat()),
-    );
+    let mut kab =
+        KabProcess::start(sandbox.kab(
+            &[&args[..], &["--system=conventional", "--set=steps.fill.seed.count=20"]].concat(),
+        ));
     kab.await_line(r#"step "write""#);
     let ports = sandbox.ports();
     let filler = disk.fill();
@@ -139,7 +140,7 @@ fn a_full_evidence_disk_fails_the_run_and_names_the_file() {
     assert!(left.iter().all(|path| path.extension().is_none_or(|e| e != "tmp")), "{left:?}");
 
     // The evidence from before the disk was full can still be evaluated.
-    assert!(lines(&out.join("cells/naive/ops.jsonl")) >= 20);
+    assert!(lines(&out.join("cells/conventional/ops.jsonl")) >= 20);
     std::fs::remove_file(filler).unwrap();
     let folder = kab_evidence::folder::RunFolder::open(&out).unwrap();
     assert_ne!(folder.read_record().unwrap().state, RunState::Complete);

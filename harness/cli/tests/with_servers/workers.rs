@@ -23,7 +23,7 @@ const POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(10);
 const TWO_WORKERS: [&str; 3] = ["quickstart", "--workers", "2"];
 
 fn logged_writes(sandbox: &Sandbox, file: &str) -> Vec<OpRecord> {
-    let path = sandbox.out().join("cells/naive").join(file);
+    let path = sandbox.out().join("cells").join(&sandbox.record().cells[0].id).join(file);
     let mut ops = kab_evidence::jsonl::read(&path).unwrap().values;
     ops.retain(|op: &OpRecord| op.step == "write");
     ops
@@ -52,12 +52,12 @@ fn two_workers_send_one_load() {
 #[test]
 fn a_killed_worker_is_reported_and_its_operations_are_logged() {
     let sandbox = Sandbox::new();
-    let mut kab = sandbox.run(&TWO_WORKERS, &SHORT);
+    let mut kab = sandbox.run(&[&TWO_WORKERS[..], &["--system=conventional"]].concat(), &SHORT);
     kab.await_line(r#"step "write""#);
     kab.await_line("the load is split across 2 processes");
     let ports = sandbox.ports();
     // A kill before the first operation would cancel the whole load.
-    let log = sandbox.out().join("cells/naive/ops-write-1.jsonl");
+    let log = sandbox.out().join("cells/conventional/ops-write-1.jsonl");
     while !log.metadata().is_ok_and(|log| log.len() > 0) {
         assert!(kab.child.try_wait().unwrap().is_none(), "{}", kab.wait().stderr);
         std::thread::sleep(POLL_INTERVAL);

@@ -132,10 +132,9 @@ fn both_front_pages_name_each_family_and_its_main_scenario_as_the_suites_do() {
     }
 }
 
-/// Returns the verdicts of each run and each need in `pages`, without their wording.
-fn results(pages: &Path) -> Vec<String> {
-    let matrix: Value =
-        serde_json::from_slice(&fs::read(pages.join("matrix.json")).unwrap()).unwrap();
+/// Returns the verdicts of each run and each need in a `matrix.json`, without their wording.
+fn results(matrix: &str) -> Vec<String> {
+    let matrix: Value = serde_json::from_str(matrix).unwrap();
     let items = |list: &Value| list.as_array().cloned().unwrap_or_default();
     let rows = items(&matrix["parts"]).into_iter().flat_map(|part| items(&part["rows"]));
     let runs = rows.map(|row| {
@@ -148,10 +147,25 @@ fn results(pages: &Path) -> Vec<String> {
         .collect()
 }
 
-/// With `UPDATE=1`, it publishes the pages again. A change of wording or layout can wait for that.
-#[needs(variants)]
+/// Reads the runs of `suite` in the folder `name`, with today's texts and claims.
+fn revised(suite: &str, name: &str) -> Publication {
+    let mut publication = Publication::read(&folder(name)).unwrap().unwrap();
+    publication.revise(&load_suite(suite, &[], &[]).unwrap()).unwrap();
+    publication
+}
+
+fn assert_is_published(matrix: &str, name: &str) {
+    assert_eq!(
+        results(matrix),
+        results(&read(&format!("reports/{name}/matrix.json"))),
+        "a result in reports/{name} has changed: run `just regenerate`"
+    );
+}
+
+/// The tests of each change draw only the frozen pages of `kab-report`.
+#[needs(nightly)]
 #[test]
-fn the_published_results_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findings() {
+fn all_published_pages_can_be_drawn_again() {
     let again = tempfile::tempdir().unwrap();
     for (_, name) in SUITES {
         // These give the earlier limits, and the links between the suites.
@@ -167,18 +181,23 @@ fn the_published_results_are_those_of_todays_code_and_scenarios_and_meet_the_rul
         }
     }
     for (suite, name) in SUITES {
-        let mut publication = Publication::read(&folder(name)).unwrap().unwrap();
-        publication.revise(&load_suite(suite, &[], &[]).unwrap()).unwrap();
-        let pages = match std::env::var_os("UPDATE") {
-            Some(_) => folder(name),
-            None => again.path().join(name),
+        let pages = again.path().join(name);
+        revised(suite, name).write(&pages, kab_verdict::reevaluate).unwrap();
+        assert_is_published(&fs::read_to_string(pages.join("matrix.json")).unwrap(), name);
+    }
+}
+
+/// With `UPDATE=1`, it publishes the pages again. A change of wording or layout can wait for that.
+#[needs(variants)]
+#[test]
+fn the_published_results_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findings() {
+    for (suite, name) in SUITES {
+        let publication = revised(suite, name);
+        let matrix = match std::env::var_os("UPDATE") {
+            Some(_) => publication.write(&folder(name), kab_verdict::reevaluate).unwrap(),
+            None => publication.evaluate(kab_verdict::reevaluate).0,
         };
-        let matrix = publication.write(&pages, kab_verdict::reevaluate).unwrap();
-        let [today, published] = [&pages, &folder(name)].map(|pages| results(pages));
-        assert_eq!(
-            today, published,
-            "a result in reports/{name} has changed: run `just regenerate`"
-        );
+        assert_is_published(&serde_json::to_string(&matrix).unwrap(), name);
         // A new scenario need not have run.
         let rows: Vec<_> = matrix.rows().filter(|row| row.state != State::NotRun).collect();
         assert!(!rows.is_empty() && rows.iter().all(|row| row.gap().is_none()), "{suite}");

@@ -208,6 +208,21 @@ impl Publication {
         runs.map(|(name, data)| data.results(name, data.evaluated_by(&evaluate))).collect()
     }
 
+    /// Returns the table of results that [`Self::write`] would show, and the results of its runs. Draws no page.
+    pub fn evaluate(
+        self,
+        evaluate: impl Fn(StoredRun) -> Evaluation + Sync,
+    ) -> (Matrix, Vec<RunResults>) {
+        let evaluated = parallel::map(self.runs.into_iter().collect(), |(name, data)| {
+            let evaluation = data.evaluated_by(&evaluate);
+            let report = report_of(&evaluation, Picture::of(&evaluation).as_ref());
+            let results = data.results(&name, evaluation);
+            ((name, report), results)
+        });
+        let (mut reports, results): (BTreeMap<_, _>, Vec<_>) = evaluated.into_iter().unzip();
+        (Matrix::of(&self.record, |name| reports.remove(name), &results), results)
+    }
+
     /// Writes all pages to `to`, replacing an earlier publication but keeping its scaling limits for comparison.
     /// The pages show the result of `evaluate` for each run. Fails if `to` contains files that kab did not publish.
     pub fn write(

@@ -139,10 +139,11 @@ mod tests {
             ],
         };
         let json = serde_json::to_string_pretty(&measured).unwrap() + "\n";
-        if std::env::var_os("UPDATE").is_some() {
+        let embedded = include_str!("sizes.json");
+        if std::env::var_os("UPDATE").is_some() && embedded != json {
             std::fs::write("src/article/sizes.json", json).unwrap();
         } else {
-            assert_eq!(include_str!("sizes.json"), json, "run `just regenerate`");
+            assert_eq!(embedded, json, "run `just regenerate`");
         }
     }
 }

@@ -31,7 +31,8 @@ fn the_embedded_model_is_the_fit_of_the_published_runs_and_needs_valid_ones() {
         RunData::read(&Path::new("../../reports/published").join(name)).unwrap().expect(name)
     });
     let model = CostModel::fit(&runs).unwrap();
-    if std::env::var_os("UPDATE").is_some() {
+    // After any write of this file, cargo compiles `kab-verdict` and all that depends on it again.
+    if std::env::var_os("UPDATE").is_some() && CostModel::published() != model {
         let json = serde_json::to_string_pretty(&model).unwrap() + "\n";
         std::fs::write("../verdict/src/cost/published.json", json).unwrap();
     } else {

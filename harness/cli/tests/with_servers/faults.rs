@@ -7,7 +7,7 @@ use kab_evidence::record::{RunState, Verdict};
 use kab_test_needs::needs;
 use rustix::process::Signal;
 
-use crate::common::{SHORT_QUICKSTART, Sandbox, assert_exit, kill, validity_problems};
+use crate::common::{Sandbox, assert_exit, kill, validity_problems};
 
 /// Leaves time for the fault after the message that the step has begun, also on a busy machine.
 const LOAD: &str = "steps.write.load.duration=4s";
@@ -87,10 +87,9 @@ fn killed_webhook_gateway_and_informer() {
     assert_kill_invalidates_run(&["webhook", "gateway", "informer"]);
 }
 
-fn assert_signal_interrupts_run(signal: Signal, system: &str) {
+fn assert_signal_interrupts_run(signal: Signal) {
     let sandbox = Sandbox::new();
-    let sets = [&SHORT_QUICKSTART[..], &[LOAD, SETTLE]].concat();
-    let mut kab = sandbox.run(&["quickstart", "--system", system], &sets);
+    let mut kab = sandbox.short_quickstart(&[LOAD, SETTLE]);
     kab.await_line(r#"step "write""#);
     let ports = sandbox.ports();
     kab.signal(signal);
@@ -107,13 +106,13 @@ fn assert_signal_interrupts_run(signal: Signal, system: &str) {
 
 #[test]
 fn interrupted() {
-    assert_signal_interrupts_run(Signal::INT, "naive");
+    assert_signal_interrupts_run(Signal::INT);
 }
 
 #[needs(variants)]
 #[test]
 fn terminated() {
-    assert_signal_interrupts_run(Signal::TERM, "conventional");
+    assert_signal_interrupts_run(Signal::TERM);
 }
 
 #[test]

@@ -6,7 +6,9 @@ This is an example to copy, and docs/backup.md has the procedure. Further option
 """
 
 import argparse
+import base64
 import gzip
+import hashlib
 import http.client
 import itertools
 import json
@@ -32,6 +34,7 @@ from urllib.parse import quote
 
 Object = dict[str, Any]
 Objects = dict[str, Object]  # By their path in the API.
+Versions = dict[str, str]  # The apiVersion in which each kind is read.
 
 MANAGER = "backup.py"
 PAGE_SIZE = 500
@@ -100,6 +103,26 @@ class Api:
     def kinds(self, api_version: str) -> dict[str, Object]:
         return {resource["kind"]: resource for resource in self.discover(root_of(api_version))["resources"] if "list" in resource["verbs"]}
 
+    def storage_version(self, api_version: str, kind: str) -> str:
+        """Returns nothing if that version is not served. Discovery has only its hash, but the CRD would need another permission."""
+        wanted = self.kinds(api_version)[kind].get("storageVersionHash")
+        for version in self.versions(group_of(api_version)):
+            if base64.b64encode(hashlib.sha256(f"{version}/{kind}".encode()).digest()[:8]).decode() == wanted:
+                return version
+        return ""
+
+    def select(self, selection: str) -> Versions:
+        """Takes GROUP/VERSION for the kinds of that version, or GROUP for all kinds, each in its storage version if possible."""
+        if "/" in selection:
+            return dict.fromkeys(self.kinds(selection), selection)
+        versions: Versions = {}
+        for version in self.versions(selection):
+            for kind in self.kinds(version):
+                versions.setdefault(kind, self.storage_version(version, kind) or version)
+        if not versions:
+            raise Failure(f"the cluster serves no kind of the group {selection}; check the name and the context, and that the CRDs are installed")
+        return versions
+
     def may_patch(self, path: str) -> bool:
         try:
             self.send("PATCH", f"{path}?dryRun=All", {})
@@ -107,11 +130,12 @@ class Api:
             return not isinstance(failure, Forbidden)
         return True
 
-    def snapshot(self, api_version: str) -> Iterator[tuple[str, Object]]:
+    def snapshot(self, versions: Versions) -> Iterator[tuple[str, Object]]:
         """The first page has the current resourceVersion, and all other pages are read at that one."""
-        root = f"/apis/{api_version}"
         exact = ""
-        for plural in (resource["name"] for resource in self.kinds(api_version).values()):
+        for kind, api_version in versions.items():
+            root = root_of(api_version)
+            plural = self.kinds(api_version)[kind]["name"]
             position = exact
             while True:
                 page = self.send("GET", f"{root}/{plural}?limit={PAGE_SIZE}{position}")
@@ -242,30 +266,33 @@ class Owner(NamedTuple):
         return f"{self.kind} {self.name} ({self.api_version})"
 
 
-def export(api: Api, api_version: str, file: Path) -> None:
+def export(api: Api, selection: str, file: Path) -> None:
     """Writes one object in each line, and a summary in the last. A failed export leaves an earlier file as it is."""
-    kinds = api.kinds(api_version)
-    log_other_kinds(api, api_version)
+    group = selection.partition("/")[0]
+    versions = api.select(selection)
+    log_other_storage(api, versions, f"so the export can lack fields; export {group} without a version")
+    if selection != group:
+        log_other_kinds(api, selection)
     uids = []
     namespaces = set()
     outside = []
     with tempfile.TemporaryDirectory(dir=file.parent) as folder:
         partial = Path(folder, "export")
         with gzip.open(partial, "wt") as lines:
-            for path, item in api.snapshot(api_version):
+            for path, item in api.snapshot(versions):
                 lines.write(json.dumps({"path": path, "object": item}) + "\n")
                 uids.append(uid(item))
                 namespaces.add(item["metadata"].get("namespace", ""))
                 for reference in references(item):
-                    if group_of(reference["apiVersion"]) != group_of(api_version) or reference["kind"] not in kinds:
+                    if group_of(reference["apiVersion"]) != group or reference["kind"] not in versions:
                         outside.append((path, Owner.of(item, reference), reference["uid"]))
             # These requests come after the last page, which must be read before the next compaction.
             terminating = find_terminating(api, namespaces)
             log_terminating(terminating)
-            summary = {"count": len(uids), "kinds": sorted(kinds), "deletedOwners": find_deleted_owners(api, outside), "terminatingNamespaces": terminating}
+            summary = {"count": len(uids), "kinds": sorted(versions), "deletedOwners": find_deleted_owners(api, outside), "terminatingNamespaces": terminating}
             lines.write(json.dumps(summary) + "\n")
         if not uids:
-            raise Failure(f"the cluster has no objects of {api_version}, so nothing was written; check the context")
+            raise Failure(f"the cluster has no objects of {selection}, so nothing was written; check the context")
         keep_if_unrelated(file, set(uids))
         partial.replace(file)
     log(f"exported {len(uids)} objects to {file}")
@@ -307,12 +334,22 @@ def log_terminating(namespaces: list[str]) -> None:
         log(f"WARNING: the namespace {name} was being deleted during the export, and a restore brings its objects back; delete it again afterwards")
 
 
+def log_other_storage(api: Api, versions: Versions, consequence: str) -> None:
+    """The API server drops the stored fields that the requested version lacks."""
+    for kind, version in sorted(versions.items()):
+        storage = api.storage_version(version, kind)
+        if not storage:
+            log(f"WARNING: the kind {kind} does not serve its storage version, and {version} can lack stored fields; set `served: true` for it in the CRD")
+        elif storage != version:
+            log(f"WARNING: the kind {kind} is stored as {storage} but read as {version}, {consequence}")
+
+
 def log_other_kinds(api: Api, api_version: str) -> None:
     seen = set(api.kinds(api_version))
     for version in api.versions(group_of(api_version)):
         try:
             for kind in sorted(api.kinds(version).keys() - seen):
-                log(f"WARNING: the kind {kind} is left out, because it does not serve {api_version}; export {version} to another file")
+                log(f"WARNING: the kind {kind} is left out, because it does not serve {api_version}; export {group_of(api_version)} without a version")
                 seen.add(kind)
         except Failure as failure:
             log(f"WARNING: {version} can have kinds that are left out: {failure}")
@@ -338,7 +375,7 @@ def reading(file: Path) -> Iterator[Iterator[Object]]:
         raise Failure(f"{file} is truncated or is no export ({error}), so nothing was written; use another export") from error
 
 
-def read_export(api_version: str, file: Path) -> tuple[Objects, Object]:
+def read_export(selection: str, file: Path) -> tuple[Objects, Object]:
     """Returns the objects and the summary, which in older exports has only their number."""
     saved: Objects = {}
     end: Object = {}
@@ -351,8 +388,9 @@ def read_export(api_version: str, file: Path) -> tuple[Objects, Object]:
                 saved[entry["path"]] = entry["object"]
         if end.get("count") != len(saved):
             raise ValueError("lines are missing")
-    if not all(path.startswith(f"/apis/{api_version}/") for path in saved):
-        raise Failure(f"{file} is no export of {api_version}; name the group and version of the export")
+    if not all(path.startswith(f"/apis/{selection}/") for path in saved):
+        found = sorted({item["apiVersion"] for item in saved.values()})
+        raise Failure(f"{file} is no export of {selection}, but of {' and '.join(found)}; name only its group, {group_of(found[0])}")
     return saved, end
 
 
@@ -521,14 +559,22 @@ class OutsideOwners:
 
 
 class Restore:
-    def __init__(self, api: Api, api_version: str, file: Path) -> None:
+    def __init__(self, api: Api, selection: str, file: Path) -> None:
         self.api = api
-        self.api_version = api_version
-        self.saved, summary = read_export(api_version, file)
+        self.saved, summary = read_export(selection, file)
+        saved_versions = {item["kind"]: item["apiVersion"] for item in self.saved.values()}
+        self.api_versions = set(saved_versions.values())
+        for version in sorted(self.api_versions):
+            if version not in api.versions(group_of(version)):
+                raise Failure(f"the cluster does not serve {version}, so nothing was written; check the context, and apply the CRDs from the time of the export")
         self.terminating_at_export = summary.get("terminatingNamespaces", [])
         listed_kinds = set(summary.get("kinds", []))
-        self.certain_kinds = listed_kinds | {item["kind"] for item in self.saved.values()}
-        self.kinds = listed_kinds or self.certain_kinds | set(api.kinds(api_version))
+        self.certain_kinds = listed_kinds | set(saved_versions)
+        self.kinds = listed_kinds or self.certain_kinds.union(*map(api.kinds, self.api_versions))
+        # A kind without objects has no version in the file, and the cluster can lack the CRD of any kind.
+        versions = api.select(selection) | saved_versions
+        self.versions = {kind: version for kind, version in versions.items() if kind in self.kinds and kind in api.kinds(version)}
+        log_other_storage(api, self.versions, "so the comparison cannot see fields that only the storage version has")
         self.graph = Graph(self.saved, self.was_exported, summary.get("deletedOwners", {}))
         self.created_uids: set[str] = set()
         self.not_created: set[str] = set()
@@ -537,14 +583,14 @@ class Restore:
 
     def was_exported(self, owner: Owner) -> bool:
         """A kind that serves the exported version today may have served only another one at the time of an older export."""
-        if owner.api_version == self.api_version:
+        if owner.api_version in self.api_versions:
             return owner.kind in self.kinds
-        return group_of(owner.api_version) == group_of(self.api_version) and owner.kind in self.certain_kinds
+        return group_of(owner.api_version) in map(group_of, self.api_versions) and owner.kind in self.certain_kinds
 
     def read_cluster(self) -> None:
         self.outside = OutsideOwners(self.api)
         self.stored.clear()
-        self.stored.update(self.api.snapshot(self.api_version))
+        self.stored.update(self.api.snapshot(self.versions))
 
     def find_owner(self, path: str, link: Link) -> Found:
         if link.is_outside:
@@ -680,7 +726,7 @@ class Restore:
 
     def count_others(self) -> int:
         """Names the objects that the export lacks."""
-        others = [path for path, item in self.stored.items() if path not in self.saved and item["kind"] in self.kinds]
+        others = [path for path in self.stored if path not in self.saved]
         for path in others:
             log(f"{path}: not in the export")
         return len(others)
@@ -749,10 +795,16 @@ def for_each(activity: str, action: Callable[[str], None], paths: list[str]) -> 
     return failures
 
 
+def parse_selection(text: str) -> str:
+    if not re.fullmatch("[a-z0-9.-]+(/[a-z0-9-]+)?", text):
+        raise argparse.ArgumentTypeError(f"{text!r} is no API group; write it like shop.example.com")
+    return text
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, allow_abbrev=False)
     parser.add_argument("command", choices=["export", "restore", "compare"])
-    parser.add_argument("api_version", help="the group and version, such as shop.example.com/v1")
+    parser.add_argument("selection", metavar="GROUP", type=parse_selection, help="the API group, such as shop.example.com; GROUP/VERSION selects only one version, which can lack fields")
     parser.add_argument("file", type=Path)
     parser.add_argument("--allow-other-objects", action="store_true", help="restore or compare although the cluster has objects that the export lacks")
     args, kubectl_options = parser.parse_known_args()
@@ -762,9 +814,9 @@ def main() -> None:
     threading.stack_size(16 << 20)
     with connect(kubectl_options) as api:
         if args.command == "export":
-            export(api, args.api_version, args.file)
+            export(api, args.selection, args.file)
             return
-        restore = Restore(api, args.api_version, args.file)
+        restore = Restore(api, args.selection, args.file)
         if args.command == "restore" and not args.allow_other_objects and (others := restore.count_others()):
             raise Failure(f"the cluster has {others} objects that the export lacks, so nothing was written; check the context, or add --allow-other-objects")
         failures = restore.write() if args.command == "restore" else 0

@@ -131,7 +131,7 @@ fn the_procedure_moves_all_data_despite_a_kill_and_overwrites_nothing() {
     // Neither a lost cluster nor an empty one replaces the export.
     for (context, message) in [("old", "FAILED"), ("new", "has no objects")] {
         shell.fails(
-            &format!("{SCRIPT} export shop.example.com/v1 shop.jsonl.gz --context {context}"),
+            &format!("{SCRIPT} export shop.example.com shop.jsonl.gz --context {context}"),
             message,
         );
     }

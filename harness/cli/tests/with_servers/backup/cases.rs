@@ -4,8 +4,8 @@ use kab_test_needs::needs;
 use serde_json::{Value, json};
 
 use super::clusters::{
-    ACCOUNT, BETA, CARRIER, CONFIG_MAP, Clusters, DEPOT, EARLIER, FINALIZER, Objects, PARCEL,
-    ROUTE, SECRET, V1, is_deleting, reference, references,
+    ACCOUNT, ALPHA, BETA, CARRIER, CONFIG_MAP, Clusters, DEPOT, EARLIER, FINALIZER, GROUP, Objects,
+    PARCEL, ROUTE, SECRET, V1, is_deleting, reference, references,
 };
 use super::{NEW, OLD, SCRIPT, promise};
 use crate::common::{KabProcess, assert_exit};
@@ -17,6 +17,8 @@ fn a_restore_keeps_each_live_object() {
     run_cases(&[
         other_objects_stop_a_restore_before_its_first_write,
         an_unrelated_export_keeps_the_earlier_file,
+        a_group_is_moved_in_its_storage_versions,
+        another_version_than_the_stored_one_is_reported,
         a_server_can_have_a_path,
         a_pending_change_stays_pending,
         a_new_default_costs_no_status_and_no_delete,
@@ -126,6 +128,78 @@ fn an_unrelated_export_keeps_the_earlier_file(clusters: &Clusters) {
     shell.succeeds(
         "grep damaged v1.gz.old-1; cmp good.gz v1.gz.old-2; test $(zcat v1.gz | wc -l) = 2",
     );
+}
+
+/// No version is served by all three kinds, and the preferred version of parcels is not the stored one.
+fn a_group_is_moved_in_its_storage_versions(clusters: &Clusters) {
+    let Clusters { old, new, shell, .. } = clusters;
+    let route = old.add(ROUTE, "route", &[]);
+    let parcel = old.add(PARCEL, "parcel", &[reference(&route)]);
+    old.patch(&parcel, &json!({ "status": { "shelf": 7 } }));
+    let output = run(clusters, &format!("export {GROUP} all.gz --context old"), 0);
+    assert_eq!(output, "exported 2 objects to all.gz\n");
+    let paths = shell.succeeds("zgrep -o '/apis/[^\"]*' all.gz | sort");
+    assert_eq!(
+        paths,
+        format!(
+            "/apis/{V1}/namespaces/tenant-1/parcels/parcel\n/apis/{BETA}/namespaces/tenant-1/routes/route\n"
+        )
+    );
+
+    // The export covers depots, although it has none.
+    let restore = format!("restore {GROUP} all.gz --context new");
+    let depot = new.add(DEPOT, "other", &[]);
+    assert_contains(&run(clusters, &restore, 1), &["other: not in the export"]);
+    new.delete(&depot, "Background");
+    assert_contains(&run(clusters, &restore.replace(GROUP, V1), 1), &["name only its group"]);
+    assert!(!run(clusters, &restore, 0).contains("WARNING"));
+    let restored = clusters.read_with_kubectl("new");
+    assert_owners(&restored, "parcel", &["route"]);
+    assert_eq!(restored["parcel"]["spec"], json!({ "weight": 1 }));
+    assert_eq!(restored["parcel"]["status"], json!({ "shelf": 7 }));
+    new.patch(&restored["route"], &json!({ "spec": { "weight": 2 } }));
+    assert_contains(&run(clusters, &restore.replace("restore", "compare"), 1), &["route: spec"]);
+
+    shell.succeeds("zcat all.gz | sed s/v1beta1/v9/g | gzip > later.gz");
+    assert_contains(
+        &run(clusters, &restore.replace("all", "later"), 1),
+        &["does not serve shop.example.com/v9"],
+    );
+    assert_contains(
+        &run(clusters, "export shop.example.org all.gz --context old", 1),
+        &["no kind of the group"],
+    );
+    assert_contains(
+        &run(clusters, "export shop.example.com/ all.gz --context old", 2),
+        &["is no API group"],
+    );
+}
+
+fn another_version_than_the_stored_one_is_reported(clusters: &Clusters) {
+    let shell = &clusters.shell;
+    clusters.old.add(PARCEL, "parcel", &[]);
+    assert!(!export(clusters).contains("stored"));
+    let warning = format!("the kind Parcel is stored as {V1} but read as {ALPHA}");
+    for arguments in [format!("export {ALPHA}"), format!("compare {GROUP}")] {
+        assert_contains(
+            &run(clusters, &format!("{arguments} alpha.gz --context old"), 0),
+            &[&warning],
+        );
+    }
+
+    let serve = |is_served: bool| {
+        let patch =
+            json!([{ "op": "replace", "path": "/spec/versions/0/served", "value": is_served }]);
+        shell.succeeds(&format!("{OLD} patch crd parcels.{GROUP} --type json -p '{patch}'"));
+        let is_listed = format!("{OLD} get --raw /apis/{V1} | grep -c parcels || true");
+        shell.await_success(&format!("test $({is_listed}) = {}", u8::from(is_served)), "");
+    };
+    serve(false);
+    let output = run(clusters, &format!("export {GROUP} all.gz --context old"), 0);
+    assert_contains(&output, &["Parcel does not serve its storage version", "exported 1 objects"]);
+    serve(true);
+    // kubectl may have cached the discovery without that version.
+    shell.succeeds("rm -r cache");
 }
 
 fn a_server_can_have_a_path(clusters: &Clusters) {
@@ -435,9 +509,9 @@ fn the_earlier_export_and_role_still_work(clusters: &Clusters) {
     install_earlier_role(clusters);
     clusters.shell.succeeds(&format!("gzip < {EARLIER}/backup-export.jsonl > v1.gz"));
     clusters.new.add(ROUTE, "route", &[]);
-    for _ in 0..2 {
+    for selection in [GROUP, V1] {
         assert_contains(
-            &restore(clusters, "new", 0),
+            &run(clusters, &format!("restore {selection} v1.gz --context new"), 0),
             &["abandoned: not compared", "cannot read the namespaces"],
         );
         let new = clusters.survivors();
@@ -447,4 +521,8 @@ fn the_earlier_export_and_role_still_work(clusters: &Clusters) {
         assert_eq!(new["stored"]["status"], json!({ "shelf": 7 }));
         assert!(is_deleting(&new["returned"]));
     }
+    assert_contains(
+        &run(clusters, &format!("export {GROUP} all.gz --context new"), 0),
+        &["exported 5 objects"],
+    );
 }

@@ -15,10 +15,13 @@ use crate::common::Sandbox;
 use crate::common::shell::{Shell, commands_of};
 
 pub const ACCOUNT: &str = "system:serviceaccount:shop-backup:backup";
+pub const GROUP: &str = "shop.example.com";
 pub const V1: &str = "shop.example.com/v1";
 pub const BETA: &str = "shop.example.com/v1beta1";
 /// Only parcels serve this version, as their second one.
 pub const V2: &str = "shop.example.com/v2";
+/// Only parcels serve this version, and it has no field of theirs.
+pub const ALPHA: &str = "shop.example.com/v1alpha1";
 pub const FINALIZER: &str = "shop.example.com/hold";
 pub const NAMESPACES: [&str; 2] = ["tenant-1", "tenant-2"];
 /// Has the script and the role of that release, and one of its exports.
@@ -68,11 +71,17 @@ impl Kind {
             let subresources = if self == PARCEL { json!({ "status": {} }) } else { json!({}) };
             json!({ "name": name, "served": true, "storage": name == version, "subresources": subresources, "schema": { "openAPIV3Schema": schema } })
         };
+        let mut versions = vec![serve(version)];
+        if self == PARCEL {
+            let mut empty = serve("v1alpha1");
+            empty["schema"]["openAPIV3Schema"] = json!({ "type": "object" });
+            versions.extend([serve("v2"), empty]);
+        }
         json!({ "metadata": { "name": format!("{}.{group}", self.plural()) }, "spec": {
             "group": group,
             "scope": if self.is_namespaced { "Namespaced" } else { "Cluster" },
             "names": { "kind": self.name, "plural": self.plural() },
-            "versions": if self == PARCEL { vec![serve(version), serve("v2")] } else { vec![serve(version)] },
+            "versions": versions,
         } })
     }
 

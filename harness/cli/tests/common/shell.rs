@@ -61,6 +61,13 @@ impl Shell {
         errors
     }
 
+    /// Runs the command with which the first line of a rejection ends.
+    #[track_caller]
+    pub fn follow_advice(&self, rejection: &str) {
+        let (_, advice) = rejection.split_once("run: ").expect(rejection);
+        self.succeeds(advice.lines().next().unwrap());
+    }
+
     pub fn await_success(&self, script: &str, input: &str) {
         assert!((0..MAX_ATTEMPTS).any(|_| self.run(script, input).is_ok()), "{script}");
     }

@@ -50,6 +50,52 @@ fn fill(shell: &Shell, cluster: &Cluster) {
     shell.succeeds("kubectl delete -n tenant-1 order refunded --wait=false");
 }
 
+/// Afterwards, depots are stored as v1beta1. Their preferred version lacks the note, and orders do not serve the stored one.
+fn the_check_stops_the_export_until_the_versions_are_in_order(
+    shell: &Shell,
+    check: &str,
+    export: &str,
+    rewrite: &str,
+) {
+    let change = |operations: Value| {
+        shell.succeeds(&format!(
+            "kubectl patch crd depots.shop.example.com --type json -p '{operations}'; rm -rf cache"
+        ));
+    };
+    let set = |path: &str, value: Value| json!({ "op": "replace", "path": format!("/spec/versions/{path}"), "value": value });
+    assert_eq!(shell.succeeds(check), "all 2 kinds can be read as they are stored\n");
+    shell.fails(&check.replace(" depots.$group", ""), "correct `group` or `crds`");
+
+    let copy = json!({ "op": "copy", "from": "/spec/versions/0", "path": "/spec/versions/-" });
+    change(json!([
+        copy,
+        set("0/storage", false.into()),
+        set("1/name", "v1beta1".into()),
+        set("1/served", false.into())
+    ]));
+    shell.fails(check, "set `served: true` for v1beta1");
+    shell.fails(export, "kinds.txt");
+    change(json!([set("1/served", true.into())]));
+    let errors = shell.fails(check, "can still have objects in v1;");
+    shell.fails(export, "kinds.txt");
+    shell.await_success("rm -rf cache; kubectl get depots.v1beta1.shop.example.com", "");
+    let version = "kubectl get depot main -o jsonpath={.metadata.resourceVersion}";
+    let before = shell.succeeds(version);
+    shell.succeeds(&format!("{}{rewrite}", errors.split_once("with: ").unwrap().1));
+    assert_ne!(shell.succeeds(version), before);
+    shell.succeeds("grep nnn depots.shop.example.com.v1.json");
+
+    let note = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/note";
+    let removal = format!(
+        "kubectl patch crd depots.shop.example.com --type json -p '{}'",
+        json!([{ "op": "remove", "path": note }])
+    );
+    shell.follow_advice(&shell.fails(&removal, "keep-fields"));
+    shell.succeeds(&removal);
+    shell.await_success("test -z \"$(kubectl get depot main -o jsonpath={.spec.note})\"", "");
+    shell.succeeds(check);
+}
+
 #[needs(nightly, helm)]
 #[test]
 fn the_procedure_moves_all_data_into_postgresql_and_notices_a_difference() {
@@ -73,9 +119,12 @@ fn the_procedure_moves_all_data_into_postgresql_and_notices_a_difference() {
     let with_names =
         |block| format!("{names}database='{url}' crds=\"$crds depots.$group\"\n{block}");
     let page: Vec<_> = commands_of("leaving.md").into_iter().map(with_names).collect();
-    let [stop, probe, export, load, compare, allow, delete, uninstall, remove] = &page[..] else {
+    let [check, stop, probe, export, load, compare, allow, delete, uninstall, remove, rewrite] =
+        &page[..]
+    else {
         panic!("the page has changed")
     };
+    the_check_stops_the_export_until_the_versions_are_in_order(&shell, check, export, rewrite);
 
     // The comparison finds a write between an export and the stop.
     let pay = r#"kubectl patch -n tenant-1 order first --subresource status --type merge -p '{"status":{"phase":"Paid"}}'"#;
@@ -100,6 +149,8 @@ fn the_procedure_moves_all_data_into_postgresql_and_notices_a_difference() {
         let row: Value = serde_json::from_str(&row).unwrap();
         assert_eq!(row, json!([note.replace('\0', "\u{fffd}"), i64::MAX]));
     }
+    let note = sql("SELECT object #>> '{spec,note}' FROM objects WHERE path LIKE '%/main'");
+    assert_eq!(note.trim(), order("main")["spec"]["note"]);
     shell.fails(load, "already exists");
     sql("UPDATE objects SET object = jsonb_set(object, '{spec,quantity}', '9223372036854775806') WHERE path LIKE '%/first';
         DELETE FROM objects WHERE path LIKE '%/main'");

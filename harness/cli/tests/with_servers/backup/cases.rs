@@ -10,7 +10,7 @@ use super::clusters::{
 use super::{NEW, OLD, SCRIPT, promise};
 use crate::common::{KabProcess, assert_exit};
 
-#[needs(kubectl, nightly)]
+#[needs(kubectl, variants)]
 #[test]
 fn a_restore_keeps_each_live_object() {
     // The first cases need no garbage collector, which finds new kinds only after up to 30 s.

@@ -350,8 +350,10 @@ spec:
         path: *crd
         headers: *jsonPatch
         body: [{ op: remove, path: *gift }]
+    - name: crdUid
+      request: { as: admin, path: *crd, select: /metadata/uid }
     - name: allowed
-      request: { as: admin, method: PATCH, path: *crd, body: { metadata: { annotations: { shop.example.com/may-lose-data: "{upgraded}" } } } }
+      request: { as: admin, method: PATCH, path: *crd, body: { metadata: { annotations: { shop.example.com/may-lose-data: "{crdUid}.{upgraded}" } } } }
     - name: rolledBack
       request:
         as: admin

@@ -23,9 +23,8 @@ guards:
   # Price: an uninstall of the application fails on the CRD, unless that has the annotation `helm.sh/resource-policy: keep`.
   crdDeletion: true
 
-  # Rejects a change of a CRD that removes a field, changes its type, stops keeping unknown fields, removes the status
-  # subresource, or serves no version. It does not check the items of lists, the values of maps, fields below the third
-  # level, or a new version that lacks a field.
+  # Rejects a change of a CRD that drops a field or changes its type, also in lists and maps or through a new storage
+  # version. It also keeps the status subresource and one served version. README.md says what it does not check.
   # Price: a rollback of the application to a CRD with fewer fields fails half done.
   crdFields: true
 

@@ -1,5 +1,6 @@
 //! Installs the chart with Helm and the commands of the manual, for a namespaced and a cluster-scoped kind in two groups.
 
+mod fields;
 mod rendered;
 
 use kab_test_needs::needs;

@@ -186,7 +186,7 @@ fn a_crd_that_is_not_served_can_be_changed(shop: &Shell) {
         )
     };
     let rejection = shop.fails(&served(false), "deploy the older application with the current CRD");
-    shop.succeeds(rejection.split_once("run: ").unwrap().1);
+    shop.follow_advice(&rejection);
     shop.succeeds(&served(false));
     shop.succeeds("kubectl annotate crd orders.shop.example.com shop.example.com/may-lose-data-");
     shop.succeeds(&served(true));

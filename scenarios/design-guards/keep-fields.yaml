@@ -1,49 +1,760 @@
-# Rejects a change of a CRD that removes a field, changes its type, or ends its `x-kubernetes-preserve-unknown-fields`,
-# down to three levels, such as spec.address.city. It does not look into the items of lists or the values of maps, or
-# compare a new version with an old one. Its expression needs Kubernetes 1.33.
-#
-# It also keeps the status subresource, without which a PUT erases the status, and one served version, without which
-# the deletion of a namespace leaves its orders to the next tenant of that name.
+# Rejects a change of a CRD that can lose stored data; docs/design.md says what it checks. It needs Kubernetes 1.33.
+# release/render-keep-fields.sh generates this file from release/chart/templates/keep-fields.yaml, which explains it.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
-metadata: { name: shop-keep-fields }
+metadata:
+  name: shop-keep-fields
 spec:
+  # A change that exceeds the cost limit of CEL passes, because it may be a harmless upgrade.
+  failurePolicy: Ignore
   matchConstraints:
-    # With all defaults written out, a server-side apply of the unchanged file finds no conflict.
     matchPolicy: Equivalent
     namespaceSelector: {}
     objectSelector: {}
     resourceRules:
       - { apiGroups: [apiextensions.k8s.io], apiVersions: ["*"], operations: [UPDATE], resources: [customresourcedefinitions], scope: "*" }
   matchConditions:
-    - { name: shop, expression: object.spec.group == "shop.example.com" }
-    # The annotation allows one change, because each change raises the generation.
+    - { name: group, expression: object.spec.group == "shop.example.com" }
+    # The annotation allows one change, because each change raises the generation, and a copy of the CRD has another UID.
     - name: not-allowed-once
       expression: >-
-        oldObject.metadata.?annotations[?"shop.example.com/may-lose-data"].orValue("") != string(oldObject.metadata.generation)
-  variables:
-    - { name: same, expression: '["type", "x-kubernetes-int-or-string", "x-kubernetes-preserve-unknown-fields"]' }
+        oldObject.metadata.?annotations[?"shop.example.com/may-lose-data"].orValue("") !=
+        oldObject.metadata.uid + "." + string(oldObject.metadata.generation)
   validations:
-    - expression: >-
-        (object.spec.versions.exists(new, new.served) || !oldObject.spec.versions.exists(old, old.served)) &&
-        oldObject.spec.versions.all(old, object.spec.versions.all(new, new.name != old.name ||
-          (new.?subresources.?status.hasValue() || !old.?subresources.?status.hasValue()) &&
-          [new.schema.openAPIV3Schema].all(root,
-            variables.same.all(key, !(key in old.schema.openAPIV3Schema) || root[?key] == old.schema.openAPIV3Schema[?key]) &&
-            old.schema.openAPIV3Schema.?properties.orValue({}).all(a, first,
-              variables.same.all(key, !(key in first) || root.?properties[?a][?key] == first[?key]) &&
-              first.?properties.orValue({}).all(b, second,
-                variables.same.all(key, !(key in second) || root.?properties[?a].?properties[?b][?key] == second[?key]) &&
-                second.?properties.orValue({}).all(c, third,
-                  variables.same.all(key, !(key in third) ||
-                    root.?properties[?a].?properties[?b].?properties[?c][?key] == third[?key])))))))
+    - expression: size(variables.losses24) == 0
       messageExpression: >-
-        "this change can delete stored data. To roll back safely, deploy the older application with the current CRD. " +
-        "To accept the loss and allow the change once, run: kubectl annotate --overwrite crd " +
-        object.metadata.name + " shop.example.com/may-lose-data=" + string(oldObject.metadata.generation)
+        "this change can delete stored data of the kind " + object.spec.names.kind + ", because " + variables.losses24[0] + ". " +
+        "`kab inspect --against` lists all changes. To roll back safely, deploy the older application with the current CRD. " +
+        "To accept the loss and allow the change once, run: kubectl annotate --overwrite crd " + object.metadata.name +
+        " shop.example.com/may-lose-data=" + oldObject.metadata.uid + "." + string(oldObject.metadata.generation)
       reason: Forbidden
+  variables:
+    - { name: keep, expression: '"x-kubernetes-preserve-unknown-fields"' }
+    # These two stand for the schema of a field that is not declared, and that the API server keeps or drops.
+    - { name: kept, expression: 'dyn({variables.keep: true, "undeclared": true})' }
+    - { name: dropped, expression: 'dyn({"undeclared": true})' }
+    # Without a webhook, the API server copies an object into a new storage version, and drops what that version lacks.
+    - name: versions
+      expression: >-
+        oldObject.spec.versions.transformMapEntry(i, old, object.spec.versions.transformMapEntry(j, new,
+          old.name == new.name
+            ? old.served && new.served || old.name in oldObject.status.storedVersions
+            : old.storage && new.storage && object.spec.?conversion.?strategy.orValue("None") == "None",
+          {old.name == new.name ? old.name : "(" + old.name + " stored as " + new.name + ")": {"old": old, "new": new}}))
+    - name: pairs0
+      expression: >-
+        variables.versions.transformMap(name, version,
+          [[version.old.schema.openAPIV3Schema, version.new.schema.openAPIV3Schema]].map(root, {
+            "old": root[0], "oldRest": variables.keep in root[0] ? variables.kept : variables.dropped,
+            "new": root[1], "newRest": variables.keep in root[1] ? variables.kept : variables.dropped})[0])
+    # Without the status subresource, a PUT erases the status. Without a served version, the deletion of a namespace leaves its objects behind.
+    - name: losses0
+      expression: >-
+        (oldObject.spec.versions.exists(old, old.served) && !object.spec.versions.exists(new, new.served) ? ["no version is served"] : []) +
+        variables.versions.transformList(name, version,
+          version.old.name == version.new.name && version.old.?subresources.?status.hasValue() && !version.new.?subresources.?status.hasValue(),
+          name + " loses its status subresource")
+    - name: pairs1
+      expression: >-
+        variables.pairs0.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !(child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses1
+      expression: >-
+        size(variables.losses0) > 0 ? variables.losses0 : variables.pairs1.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs2
+      expression: >-
+        variables.pairs1.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses2
+      expression: >-
+        size(variables.losses1) > 0 ? variables.losses1 : variables.pairs2.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs3
+      expression: >-
+        variables.pairs2.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses3
+      expression: >-
+        size(variables.losses2) > 0 ? variables.losses2 : variables.pairs3.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs4
+      expression: >-
+        variables.pairs3.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses4
+      expression: >-
+        size(variables.losses3) > 0 ? variables.losses3 : variables.pairs4.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs5
+      expression: >-
+        variables.pairs4.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses5
+      expression: >-
+        size(variables.losses4) > 0 ? variables.losses4 : variables.pairs5.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs6
+      expression: >-
+        variables.pairs5.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses6
+      expression: >-
+        size(variables.losses5) > 0 ? variables.losses5 : variables.pairs6.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs7
+      expression: >-
+        variables.pairs6.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses7
+      expression: >-
+        size(variables.losses6) > 0 ? variables.losses6 : variables.pairs7.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs8
+      expression: >-
+        variables.pairs7.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses8
+      expression: >-
+        size(variables.losses7) > 0 ? variables.losses7 : variables.pairs8.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs9
+      expression: >-
+        variables.pairs8.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses9
+      expression: >-
+        size(variables.losses8) > 0 ? variables.losses8 : variables.pairs9.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs10
+      expression: >-
+        variables.pairs9.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses10
+      expression: >-
+        size(variables.losses9) > 0 ? variables.losses9 : variables.pairs10.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs11
+      expression: >-
+        variables.pairs10.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses11
+      expression: >-
+        size(variables.losses10) > 0 ? variables.losses10 : variables.pairs11.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs12
+      expression: >-
+        variables.pairs11.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses12
+      expression: >-
+        size(variables.losses11) > 0 ? variables.losses11 : variables.pairs12.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs13
+      expression: >-
+        variables.pairs12.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses13
+      expression: >-
+        size(variables.losses12) > 0 ? variables.losses12 : variables.pairs13.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs14
+      expression: >-
+        variables.pairs13.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses14
+      expression: >-
+        size(variables.losses13) > 0 ? variables.losses13 : variables.pairs14.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs15
+      expression: >-
+        variables.pairs14.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses15
+      expression: >-
+        size(variables.losses14) > 0 ? variables.losses14 : variables.pairs15.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs16
+      expression: >-
+        variables.pairs15.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses16
+      expression: >-
+        size(variables.losses15) > 0 ? variables.losses15 : variables.pairs16.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs17
+      expression: >-
+        variables.pairs16.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses17
+      expression: >-
+        size(variables.losses16) > 0 ? variables.losses16 : variables.pairs17.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs18
+      expression: >-
+        variables.pairs17.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses18
+      expression: >-
+        size(variables.losses17) > 0 ? variables.losses17 : variables.pairs18.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs19
+      expression: >-
+        variables.pairs18.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses19
+      expression: >-
+        size(variables.losses18) > 0 ? variables.losses18 : variables.pairs19.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs20
+      expression: >-
+        variables.pairs19.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses20
+      expression: >-
+        size(variables.losses19) > 0 ? variables.losses19 : variables.pairs20.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs21
+      expression: >-
+        variables.pairs20.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses21
+      expression: >-
+        size(variables.losses20) > 0 ? variables.losses20 : variables.pairs21.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs22
+      expression: >-
+        variables.pairs21.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses22
+      expression: >-
+        size(variables.losses21) > 0 ? variables.losses21 : variables.pairs22.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs23
+      expression: >-
+        variables.pairs22.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses23
+      expression: >-
+        size(variables.losses22) > 0 ? variables.losses22 : variables.pairs23.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
+    - name: pairs24
+      expression: >-
+        variables.pairs23.transformMapEntry(path, pair, (
+          pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
+          pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
+          pair.old.?properties.orValue({}).transformList(name, old,
+            old.?type.orValue("") in ["", "object", "array"] ? pair.new.?properties[?name] != optional.of(old) : pair.new.?properties[?name].?type != old.?type,
+            [dyn(name), old, pair.new.?properties[?name].orValue(pair.newRest)]) +
+          (pair.oldRest == variables.dropped ? [] : [[dyn("*"), pair.oldRest, pair.newRest]] + pair.new.?properties.orValue({}).transformList(name, new,
+            !pair.old.?properties[?name].hasValue(), [dyn(name), pair.oldRest, new]))
+        ).transformMapEntry(i, child,
+          child[2] != variables.kept && !("x-kubernetes-embedded-resource" in pair.new && child[0] in ["apiVersion", "kind", "metadata"]),
+          {path + (child[0] == "[]" ? "" : ".") + child[0].replace(".", "\\."): [[1, 2].map(side,
+            type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
+            child[side].?additionalProperties.orValue(false) ? dyn({}) :
+            variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+    - name: losses24
+      expression: >-
+        size(variables.losses23) > 0 ? variables.losses23 : variables.pairs24.transformList(path, pair,
+          pair.new == variables.dropped ? path + " would be dropped" :
+          variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
+            pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
+          "x-kubernetes-embedded-resource" in pair.old && !("x-kubernetes-embedded-resource" in pair.new) &&
+            (pair.newRest != variables.kept || pair.new.?properties.?metadata.hasValue()) ? path + " is no longer an embedded resource" :
+          [[pair.old, pair.new].map(schema, "x-kubernetes-int-or-string" in schema ? "int-or-string" : schema.?type.orValue("any"))].exists(types,
+            types[0] != types[1] && !("any" in types) && !(types in [["integer", "number"], ["integer", "int-or-string"], ["string", "int-or-string"]]))
+            ? path + " changes its type" : ""
+        ).filter(loss, loss != "")
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
-metadata: { name: shop-keep-fields }
-spec: { policyName: shop-keep-fields, validationActions: [Deny] }
+metadata:
+  name: shop-keep-fields
+spec:
+  policyName: shop-keep-fields
+  validationActions: [Deny]

@@ -30,7 +30,7 @@ guards:
 
   # Rejects the deletion of a namespace with the label GROUP/tenant, and a `deletecollection` in such a namespace or of a
   # cluster-scoped kind.
-  # Price: clients must delete by name, and you must remove the label before you delete a tenant.
+  # Price: clients must delete by name, and you must delete a tenant's objects and its label before its namespace.
   namespacesAndCollections: false
 
   # Lets only an account that may delete an object change its owner references.

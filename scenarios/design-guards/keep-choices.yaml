@@ -20,8 +20,9 @@ spec:
         variables.old in ["default", variables.new] ||
         dyn(object).?rules == dyn(oldObject).?rules && dyn(object).?subjects == dyn(oldObject).?subjects
       messageExpression: >-
-        "this would undo " + variables.old + ".yaml; to keep that, leave this file out; to undo it, first remove the label shop.example.com/choice from " +
-        request.resource.resource + "/" + request.name
+        "this would undo " + variables.old + ".yaml; to keep that, leave this file out; to undo it, first run: kubectl label " +
+        request.resource.resource + "/" + request.name + " shop.example.com/choice-" +
+        (has(object.metadata.namespace) ? " --namespace " + object.metadata.namespace : "")
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -1,5 +1,5 @@
-# Rejects the three requests that delete many orders at once. To delete a tenant on purpose, first
-# remove the label shop.example.com/tenant from its namespace. Never put this file into the release of the CRD: a
+# Rejects the three requests that delete many orders at once. To delete a tenant on purpose, follow
+# "Remove a tenant" in docs/design.md. Never put this file into the release of the CRD: a
 # failed uninstall would remove the guard, and a second one the CRD with all orders.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -37,7 +37,12 @@ spec:
       - { apiGroups: [shop.example.com], apiVersions: ["*"], operations: [DELETE], resources: ["*"], scope: "*" }
   validations:
     - expression: request.resource.resource != "namespaces"
-      message: deleting this namespace would delete its orders; remove its label shop.example.com/tenant first
+      # The namespace takes its RoleBindings with it, so the controllers must remove their finalizers before that.
+      messageExpression: >-
+        "deleting this namespace would delete its orders. " +
+        "To delete them for good and then allow it, keep their controllers running, and run: " +
+        "kubectl delete orders.shop.example.com --all --namespace " + oldObject.metadata.name +
+        " && kubectl label namespace " + oldObject.metadata.name + " shop.example.com/tenant-"
       reason: Forbidden
     # A deletecollection has no name. Kubernetes sends one for a Terminating namespace, whose label a tool may have restored.
     - expression: has(request.name) && request.name != "" || has(namespaceObject.metadata.deletionTimestamp)

@@ -64,7 +64,7 @@
     {{- if $tenant.accounts }}
       {{- range (lookup "rbac.authorization.k8s.io/v1" "RoleBinding" $namespace "").items }}
         {{- if hasKey (.metadata.labels | default dict) (printf "%s/choice" $group) }}
-          {{- fail (printf "%s has the RoleBinding %s from copied files, and a second binding could undo a stricter role; leave out the tenant's `accounts`, or first remove the label %s/choice from that binding" $namespace .metadata.name $group) }}
+          {{- fail (printf "%s has the RoleBinding %s from copied files, and a second binding could undo a stricter role; leave out the tenant's `accounts`, or first run: kubectl label rolebinding %s --namespace %s %s/choice-" $namespace .metadata.name .metadata.name $namespace $group) }}
         {{- end }}
       {{- end }}
     {{- end }}

@@ -38,6 +38,17 @@ spec:
           [[object.metadata, variables.old].map(metadata, "%s".format([metadata[?field].orValue("")])).map(text,
             size(text) > 20000 ? 9 * size(text) : size(bytes(text)) + 5 * size(text.findAll(r"[<>&]|\\[xav]")))
           ].exists(sizes, sizes[0] > variables.maxBytes[?field].orValue({{ int $limits.maxBytes.other }}) && sizes[0] > sizes[1]))
+    # kubectl and Kopf keep a copy of the object in an annotation whose name has this ending.
+    - name: tooLong
+      expression: >-
+        variables.annotations.filter(key,
+          size(variables.annotations[key]) > (key.endsWith("-configuration") ? {{ int $limits.maxCopyLength }} : {{ int $limits.maxAnnotationLength }}) &&
+          size(variables.annotations[key]) > size(variables.oldAnnotations[?key].orValue("")))
+    # The arguments with which the advised commands name the object.
+    - name: target
+      expression: >-
+        request.resource.resource + "." + request.resource.version + "." + request.resource.group + "/" + object.metadata.name +
+        (has(object.metadata.namespace) ? " --namespace " + object.metadata.namespace : "")
   validations:
     - expression: >-
         (size(variables.labels) <= {{ int $limits.maxLabels }} || variables.labels.all(key, key in variables.oldLabels)) &&
@@ -45,19 +56,21 @@ spec:
       messageExpression: >-
         "each " + request.kind.kind + " can have {{ int $limits.maxLabels }} labels and {{ int $limits.maxAnnotations }} annotations"
       reason: Forbidden
-    # kubectl and Kopf keep a copy of the object in an annotation whose name has this ending.
-    - expression: >-
-        variables.annotations.all(key,
-          size(variables.annotations[key]) <= (key.endsWith("-configuration") ? {{ int $limits.maxCopyLength }} : {{ int $limits.maxAnnotationLength }}) ||
-          key in variables.oldAnnotations && variables.oldAnnotations[key] == variables.annotations[key])
+    # The API server keeps updating an existing copy. If that is only removed, a later apply can no longer remove the fields in it.
+    - expression: size(variables.tooLong) == 0
       messageExpression: >-
-        "an annotation of this " + request.kind.kind + " can have {{ int $limits.maxAnnotationLength }} characters, " +
-        "and the copy that kubectl apply makes {{ int $limits.maxCopyLength }}; with --server-side, it makes none"
+        "the annotation " + variables.tooLong[0] + " of this " + request.kind.kind + " can have " +
+        (variables.tooLong[0].endsWith("-configuration") ? "{{ int $limits.maxCopyLength }}" : "{{ int $limits.maxAnnotationLength }}") + " characters" +
+        (variables.tooLong[0] != "kubectl.kubernetes.io/last-applied-configuration" ? "" :
+          "; apply with --server-side, which makes no such copy" + (!(variables.tooLong[0] in variables.oldAnnotations) ? "" :
+            ". To get rid of the existing one first, run: kubectl apply view-last-applied " + variables.target +
+            " | kubectl apply --server-side --force-conflicts --filename - && kubectl annotate " + variables.target + " " + variables.tooLong[0] + "-"))
       reason: Forbidden
     - expression: size(variables.tooLarge) == 0
       messageExpression: >-
         "metadata." + variables.tooLarge[0] + " of this " + request.kind.kind + " can have " +
         string(variables.maxBytes[?variables.tooLarge[0]].orValue({{ int $limits.maxBytes.other }})) +
-        " bytes" + (variables.tooLarge[0] == "managedFields" ? "; to reset the field, patch it to [{}]" : "")
+        " bytes" + (variables.tooLarge[0] != "managedFields" || oldObject == null ? "" :
+          "; to reset the field, run: kubectl patch " + variables.target + r""" --type merge --patch '{"metadata":{"managedFields":[{}]}}'""")
       reason: Forbidden
 {{- end }}

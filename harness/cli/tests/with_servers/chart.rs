@@ -1,5 +1,6 @@
 //! Installs the chart with Helm and the commands of the manual, for a namespaced and a cluster-scoped kind in two groups.
 
+mod advice;
 mod fields;
 mod rendered;
 
@@ -38,7 +39,9 @@ fn helm_installs_upgrades_rolls_back_and_uninstalls_the_guards() {
     let shell = shell_with_chart(&sandbox, &cluster);
     let page = commands_of("design.md");
     let page: Vec<_> = page.iter().map(|block| block.replace("tenant-1", NAMESPACE)).collect();
-    let [crd, install, upgrade, proofs] = &page[..] else { panic!("the page has changed") };
+    let [crd, install, upgrade, proofs, _remove, _lend] = &page[..] else {
+        panic!("the page has changed")
+    };
     let values = blocks("design.md", "yaml")[0].text.replace("tenant-1", NAMESPACE);
     std::fs::write(sandbox.path().join("guards.yaml"), values).unwrap();
 
@@ -135,6 +138,8 @@ fn an_upgrade_splits_the_roles(shell: &Shell) {
         --set 'guards.finalizersAtCreation=true,backup.account=backup,backup.namespaces={{backup}}'"
     ));
     assert!(notes.contains("WARNING: default lacks it"), "{notes}");
+    shell.follow_advice(&notes[notes.find("WARNING: default").unwrap()..]);
+    shell.succeeds("kubectl get namespaces -l shop.example.com/tenant -o name | grep default");
     let checkout = APP.replace(":app", ":checkout");
     let payments = APP.replace(":app", ":payments");
     let backup = APP.replace("north:app", "backup:backup");
@@ -231,10 +236,9 @@ fn the_chart_replaces_copied_files(shell: &Shell) {
     };
     let before = kept();
     let accounts = json!([{ "name": "app", "role": "full", "create": false }]);
-    shell.fails(
-        &format!("{} --set-json 'tenants.tenant-1.accounts={accounts}'", install.trim()),
-        "could undo a stricter role",
-    );
+    let with_accounts =
+        format!("{} --set-json 'tenants.tenant-1.accounts={accounts}'", install.trim());
+    let second_binding = shell.fails(&with_accounts, "could undo a stricter role");
     // Without the chart, the proof fails, and the old guard still rejects a real deletion.
     shell.await_success(prove, "");
     shell.fails("kubectl delete crd orders.shop.example.com", "shop-keep-crds");
@@ -252,4 +256,10 @@ fn the_chart_replaces_copied_files(shell: &Shell) {
     shell.fails(&format!("{TENANT} label order daily a=b"), "cannot patch");
     await_level(shell, TENANT, "shop.example.com-lists.tenant-1");
     assert_eq!(kept(), before);
+
+    let default_role = "kubectl apply -f scenarios/design/role.yaml";
+    shell.follow_advice(&shell.fails(default_role, "undo role-without-patch.yaml"));
+    shell.succeeds(default_role);
+    shell.follow_advice(&second_binding);
+    shell.succeeds(&with_accounts.replace("helm install", "helm upgrade"));
 }

@@ -174,7 +174,7 @@ fn an_upgrade_undoes_a_choice_only_on_request(shop: &Shell) {
         );
         shop.fails(&format!("{account} {options}"), "undo split-accounts.yaml");
     }
-    shop.succeeds("kubectl label -n tenant-1 rolebindings/shop-orders shop.example.com/choice-");
+    shop.follow_advice(&shop.fails(account, "undo split-accounts.yaml"));
     shop.succeeds(&[account, separate, separate].join("\n"));
     shop.fails(account, "undo separate-account.yaml");
 }

@@ -1,4 +1,4 @@
-# A tag such as v0.2.0 makes a release: a static program for each architecture, and an image.
+# A tag such as v0.2.0 makes a release: a static program for each architecture, an image, and the Helm chart.
 # Every step calls a script of this repository, which also runs on a developer's machine.
 name: Release
 on:
@@ -27,11 +27,14 @@ jobs:
     needs: build
     runs-on: ubuntu-24.04
     steps:
+      - uses: actions/checkout@v5
       - uses: actions/download-artifact@v7
-        with: { merge-multiple: true }
-      - name: Publish programs and checksums
+        with: { merge-multiple: true, path: dist }
+      - run: release/package-chart.sh dist "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+      # All files go into this one command, because an immutable release accepts none later.
+      - name: Publish programs, chart and checksums
         env: { GH_TOKEN: "${{ github.token }}" }
-        run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --generate-notes kab-*.tar.gz*
+        run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --generate-notes dist/*
       - name: Join the images of both architectures
         env: { TOKEN: "${{ github.token }}" }
         run: |

@@ -1,5 +1,5 @@
-# Install one release for each API group, and never as a dependency of the application's chart. docs/design.md has the
-# procedure. The defaults protect the CRDs of the group, and reject no request for an object.
+# Install one release for each API group, and never as a dependency of the application's chart. `helm show readme` says
+# how, and where the manual is. The defaults protect the CRDs of the group, and reject no request for an object.
 
 # The API group, such as shop.example.com. This is the only required value.
 group: ""
@@ -18,13 +18,16 @@ crdComesLater: false
 # Price: they protect nothing, not even the CRD. Quotas, roles and priority levels still act.
 warnOnly: false
 
+# Further labels for all objects of the chart, such as { team: shop }.
+commonLabels: {}
+
 guards:
   # Rejects the deletion of a CRD, which would delete all its objects.
   # Price: an uninstall of the application fails on the CRD, unless that has the annotation `helm.sh/resource-policy: keep`.
   crdDeletion: true
 
   # Rejects a change of a CRD that drops a field or changes its type, also in lists and maps or through a new storage
-  # version. It also keeps the status subresource and one served version. README.md says what it does not check.
+  # version. It also keeps the status subresource and one served version. The README says what it does not check.
   # Price: a rollback of the application to a CRD with fewer fields fails half done.
   crdFields: true
 
@@ -41,7 +44,7 @@ guards:
   # Price: most operator frameworks add their finalizer later, so the creator must set it for them.
   finalizersAtCreation: false
 
-  # Only for roles and bindings that you copied from scenarios/: rejects the default file after a stricter one.
+  # Only for roles and bindings that you copied from kab's plain files: rejects the default file after a stricter one.
   # Price: to go back to the default file, you must first remove the label GROUP/choice.
   copiedRoles: false
 
@@ -72,7 +75,7 @@ priority:
 # The tenants by their namespace, which must exist. Each of their keys is optional.
 #   tenants:
 #     tenant-1:
-#       # The most objects of each namespaced kind; docs/costs.md shows how to choose the number.
+#       # The most objects of each namespaced kind; kab's manual shows how to choose the number.
 #       # Price: a new quota can reject creates for five minutes, and concurrent creates can fail with 409.
 #       quota: { orders: 1000 }
 #       # Tenants that name the same level share it. The others use the level of the group.

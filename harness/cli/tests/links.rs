@@ -50,6 +50,7 @@ fn all_links_resolve() {
         "CHANGELOG.md",
         "CONTRIBUTING.md",
         "benches/README.md",
+        "release/chart/README.md",
         "scenarios/README.md",
         "reports/README.md",
         "reports/how-the-answer-is-decided.md",

@@ -1,5 +1,13 @@
 {{- define "labels" -}}
-labels: { app.kubernetes.io/name: {{ .Chart.Name }}, app.kubernetes.io/instance: {{ quote .Release.Name }} }
+labels: {{ merge (include "ownLabels" . | fromYaml) (.Values.commonLabels | default dict) | toJson }}
+{{- end }}
+
+{{- define "ownLabels" -}}
+app.kubernetes.io/name: {{ .Chart.Name }}
+app.kubernetes.io/instance: {{ quote .Release.Name }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- /* Flux adds `+DIGEST` to the version, and a label cannot have a plus sign. */}}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." }}
 {{- end }}
 
 {{/* Helm, Argo CD and Flux leave an object with these annotations in place. */}}

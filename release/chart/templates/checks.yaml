@@ -13,6 +13,11 @@
 {{- if and .Values.backup.account (not .Values.backup.namespaces) }}
   {{- fail "`backup.account` has no namespace; name one in `backup.namespaces`" }}
 {{- end }}
+{{- range $name, $_ := .Values.commonLabels }}
+  {{- if hasKey (include "ownLabels" $ | fromYaml) $name }}
+    {{- fail (printf "the chart sets the label %s itself; remove it from `commonLabels`" $name) }}
+  {{- end }}
+{{- end }}
 
 {{- $namespaces := list }}
 {{- if .Values.backup.account }}

@@ -28,13 +28,17 @@ fn render(values: &str) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// Leaves out metadata and messages, and the bindings that grant nothing.
-fn rules(manifests: &str) -> Rules {
+fn objects(manifests: &str) -> Vec<Value> {
     let file = tempfile::NamedTempFile::with_suffix(".yaml").unwrap();
     std::fs::write(&file, manifests).unwrap();
+    let found = kab_scenario::read_objects(file.path()).unwrap();
+    found.into_iter().map(|found| found.object).collect()
+}
+
+/// Leaves out metadata and messages, and the bindings that grant nothing.
+fn rules(manifests: &str) -> Rules {
     let mut rules = Rules::new();
-    for found in kab_scenario::read_objects(file.path()).unwrap() {
-        let mut object = found.object;
+    for mut object in objects(manifests) {
         let metadata = object["metadata"].take();
         for validation in entries(&mut object, "/spec/validations") {
             validation.as_object_mut().unwrap().retain(|key, _| !key.starts_with("message"));
@@ -147,6 +151,8 @@ fn a_value_that_would_do_nothing_is_an_error() {
         ("metadata.enabled=true", "`kinds`, which is empty"),
         ("guards.finalizersAtCreation=true", "`kinds`, which is empty"),
         ("backup.account=backup", "has no namespace"),
+        ("commonLabels.team=a/b", "team"),
+        (r"commonLabels.helm\.sh/chart=a", "sets the label helm.sh/chart itself"),
         ("tenants.a.quota.orders=1", "not in `kinds`"),
         ("tenants.a.quota.depots=1,kinds.depots.scope=Cluster", "would not act"),
         ("tenants.a.priorityLevel=a", "priority.enabled"),
@@ -156,6 +162,39 @@ fn a_value_that_would_do_nothing_is_an_error() {
         let errors = assert_exit(&helm(&format!("{TEMPLATE} --set group=a.b --set {values}")), 1);
         assert!(errors.contains(message), "{values}: {errors}");
     }
+}
+
+#[needs(helm)]
+#[test]
+fn each_object_has_the_usual_labels_and_those_of_the_user() {
+    let values =
+        "--set commonLabels.team=shop,tenants.a.accounts[0].name=a,tenants.a.accounts[0].role=full";
+    let objects = objects(&render(&format!("{SHOP} {values}")));
+    assert!(objects.len() > 20);
+    for object in objects {
+        let labels = &object["metadata"]["labels"];
+        assert_eq!(labels["team"], "shop", "{object}");
+        assert_eq!(labels["app.kubernetes.io/name"], "crd-guards");
+        assert_eq!(labels["app.kubernetes.io/instance"], "guards");
+        assert_eq!(labels["app.kubernetes.io/managed-by"], "Helm");
+        assert!(labels["helm.sh/chart"].as_str().unwrap().starts_with("crd-guards-0."));
+    }
+}
+
+#[needs(helm)]
+#[test]
+fn the_package_has_a_readme_the_licences_and_its_source() {
+    let folder = tempfile::tempdir().unwrap();
+    let script = format!(
+        "package=$({ROOT}/release/package-chart.sh dist https://example.com/kab)
+        (cd dist && sha256sum --check ./*.sha256)
+        helm lint --strict $package
+        helm show readme $package | grep 'helm install'
+        helm show chart $package | grep -A 1 ^sources | grep https://example.com/kab
+        for name in LICENSE-MIT LICENSE-APACHE; do tar -xOf $package crd-guards/$name | cmp - {ROOT}/$name; done"
+    );
+    let mut shell = Command::new("bash");
+    assert_exit(&shell.args(["-exc", &script]).current_dir(folder.path()).output().unwrap(), 0);
 }
 
 #[needs(helm)]

@@ -45,7 +45,8 @@ guards:
   finalizersAtCreation: false
 
   # Only for roles and bindings that you copied from kab's plain files: rejects the default file after a stricter one.
-  # Price: to go back to the default file, you must first remove the label GROUP/choice.
+  # Price: to go back to the default file, you must first remove the label GROUP/choice. It does not stop a second
+  # binding, so give no `accounts` to a tenant with copied ones. `helm template`, and so Argo CD, cannot check that.
   copiedRoles: false
 
 # Limits the metadata of `kinds`, which the schema of a CRD cannot. It rejects only what a write adds or enlarges.
@@ -76,7 +77,8 @@ priority:
 #   tenants:
 #     tenant-1:
 #       # The most objects of each namespaced kind; kab's manual shows how to choose the number.
-#       # Price: a new quota can reject creates for five minutes, and concurrent creates can fail with 409.
+#       # Price: a new quota can reject creates for five minutes, and concurrent creates can fail with 409. Up to
+#       # Kubernetes 1.37, a tenant can exceed it if the namespace has a second ResourceQuota; then add the count to that one.
 #       quota: { orders: 1000 }
 #       # Tenants that name the same level share it. The others use the level of the group.
 #       # Price: in a storm, many levels together can delay the cluster's controllers.

@@ -10,11 +10,12 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." }}
 {{- end }}
 
-{{/* Helm, Argo CD and Flux leave an object with these annotations in place. */}}
+{{/* Helm, Argo CD and Flux leave an object with these annotations in place, and Argo CD still calls the application Synced. */}}
 {{- define "keep" -}}
 annotations:
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Delete=false,Prune=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
     kustomize.toolkit.fluxcd.io/prune: disabled
 {{- end }}
 

@@ -30,6 +30,10 @@ rules:
 {{- end }}
 {{- end }}
 ---
+{{- if and $subjects $.Values.guards.copiedRoles }}
+# WARNING: `guards.copiedRoles` does not stop this binding from adding to a stricter one that you have copied, and
+# `helm template` cannot look for that. Check with: kubectl get rolebindings --namespace {{ $namespace }} --selector {{ $group }}/choice
+{{- end }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:

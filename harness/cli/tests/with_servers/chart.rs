@@ -55,6 +55,7 @@ fn helm_installs_upgrades_rolls_back_and_uninstalls_the_guards() {
     for proof in proofs.lines() {
         shell.await_error(proof, "shop.example.com-keep-");
     }
+    a_second_quota_gets_a_warning(&shell);
     a_tenant_works_within_the_guards(&shell);
     an_upgrade_splits_the_roles(&shell);
     inspect_counts_only_a_guard_that_rejects(&shell, &cluster);
@@ -91,6 +92,14 @@ fn the_defaults_protect_only_the_crd(shell: &Shell) {
         kubectl delete --raw /apis/shop.example.com/v1/namespaces/default/orders",
         labels(100)
     ));
+}
+
+fn a_second_quota_gets_a_warning(shell: &Shell) {
+    let notes = || shell.succeeds(&format!("{UPGRADE} --dry-run=server | sed -n '/^NOTES/,$p'"));
+    assert!(!notes().contains("WARNING"));
+    shell.succeeds("kubectl create quota platform -n north --hard pods=10");
+    assert!(notes().contains("north also has the ResourceQuota platform"));
+    shell.succeeds("kubectl delete quota platform -n north");
 }
 
 fn a_tenant_works_within_the_guards(shell: &Shell) {

@@ -183,6 +183,22 @@ fn each_object_has_the_usual_labels_and_those_of_the_user() {
 
 #[needs(helm)]
 #[test]
+fn argo_cd_keeps_an_account_without_drift_and_gets_a_warning_of_copied_bindings() {
+    let values =
+        format!("{SHOP} --set tenants.a.accounts[0].name=a,tenants.a.accounts[0].role=full");
+    let text = render(&values);
+    let account =
+        objects(&text).into_iter().find(|object| object["metadata"]["name"] == "a").unwrap();
+    let annotations = &account["metadata"]["annotations"];
+    assert_eq!(annotations["argocd.argoproj.io/sync-options"], "Delete=false,Prune=false");
+    assert_eq!(annotations["argocd.argoproj.io/compare-options"], "IgnoreExtraneous");
+
+    assert_eq!(text.matches("# WARNING: `guards.copiedRoles`").count(), 1);
+    assert!(!render(&format!("{values},guards.copiedRoles=false")).contains("WARNING"));
+}
+
+#[needs(helm)]
+#[test]
 fn the_package_has_a_readme_the_licences_and_its_source() {
     let folder = tempfile::tempdir().unwrap();
     let script = format!(

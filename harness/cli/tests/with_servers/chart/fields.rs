@@ -56,8 +56,9 @@ fn crd(kind: &str, versions: &[Value]) -> Value {
 }
 
 fn create(shell: &Shell, crd: &Value) {
-    let script = "kubectl create -f - -o name | xargs kubectl wait --for condition=Established";
-    shell.run(script, &crd.to_string()).unwrap();
+    let name = shell.run("kubectl create -f - -o name", &crd.to_string()).unwrap();
+    // kubectl fails while the CRD has no conditions at all.
+    shell.await_success(&format!("kubectl wait --for condition=Established {name}"), "");
 }
 
 fn patch(plural: &str, operations: &Value) -> String {

@@ -32,7 +32,7 @@ spec:
   remedies:
     - name: forbid-field-removal
       what: Reject CRD changes that remove a field, with a ValidatingAdmissionPolicy.
-      cost: The policy checks three levels of fields, but neither lists nor new versions. It also rejects the rollback of a new field.
+      cost: The policy checks neither stricter rules nor new versions. It also rejects the rollback of a new field.
       managed: true
       set: { steps.removedInForce.request.until.atMost: 1s }
       expect: refuted

@@ -481,8 +481,8 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=forbid-field-removal, metIf: { an-unrelated-write-deletes-the-field: refuted } }
       with: With an admission policy against removing fields
-      brief: "Removing a field from the CRD lost data in {plain} of 40 objects. With an admission policy, {remedy} lost any. It does not check fields in arrays."
-      says: While the CRD lacked a field, {plain} of 40 objects lost its data; with the policy, {remedy}. It does not check fields in arrays, fields below the third level, or a new version.
+      brief: "Removing a field from the CRD lost data in {plain} of 40 objects. With an admission policy, {remedy} lost any. It does not check new versions."
+      says: While the CRD lacked a field, {plain} of 40 objects lost its data; with the policy, {remedy}. It does not check a new version that lacks a field.
     baseline:
       test: { cell: conventional, metIf: { dropping-the-column-deletes-it: refuted } }
       yes: "{baseline} of 40 rows lost data"

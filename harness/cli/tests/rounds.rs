@@ -88,6 +88,12 @@ fn rounds_of_the_first_version_resume_with_a_warning() {
 }
 
 #[test]
+fn rounds_of_the_second_version_resume_too() {
+    let sandbox = with_second_round(|record| record["kabVersion"] = "0.2.0".into());
+    kab(&sandbox, &["resume", "run"], 0);
+}
+
+#[test]
 fn stored_and_published_rounds_keep_each_verdict_and_each_number() {
     let sandbox = stored();
     for folder in ["run", "pages/second-round-fails"] {

@@ -111,3 +111,16 @@ fn a_run_may_add_versions_to_the_settings_of_its_suite_but_no_other_steps() {
         assert_eq!(page().contains("have changed since this run"), is_outdated);
     }
 }
+
+#[test]
+fn adding_a_run_deletes_no_page_that_has_no_data() {
+    let sandbox = Sandbox::new();
+    let pages = sandbox.path().join("pages");
+    let run = format!("{FIXTURES}/version-2/quickstart");
+    kab(&sandbox, &["publish", &format!("{FIXTURES}/version-2/suite"), "pages"]).unwrap();
+    kab(&sandbox, &["publish", &run, "pages"]).unwrap();
+    fs::remove_file(pages.join("write-anatomy/data.json.gz")).unwrap();
+    let before = files(&pages);
+    let error = kab(&sandbox, &["publish", &run, "pages"]).unwrap_err();
+    assert!(error.contains("`write-anatomy`") && files(&pages) == before, "{error}");
+}

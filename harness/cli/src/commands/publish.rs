@@ -37,6 +37,9 @@ pub fn run(args: &Publish) -> Result<Exit, Failure> {
         }
     }
     let mut publication = base.unwrap_or_else(Publication::without_suite);
+    // Only another whole suite replaces the pages that are there.
+    let is_target = args.from[0].canonicalize().ok() == args.to.canonicalize().ok();
+    publication.keeps_all_pages = runs.len() == args.from.len() || (is_target && !runs.is_empty());
     runs.iter().try_for_each(|run| publication.replace(run)).or_exit(Exit::Usage)?;
     if let Some(suite) = &current {
         for name in publication.revise(suite).or_exit(Exit::Usage)? {
@@ -47,7 +50,9 @@ pub fn run(args: &Publish) -> Result<Exit, Failure> {
         }
     }
     match publication.write(&args.to, kab_verdict::reevaluate) {
-        Err(error @ PublishError::Occupied(_)) => return Err(error).or_exit(Exit::Usage),
+        Err(error @ (PublishError::Occupied(_) | PublishError::WouldDelete { .. })) => {
+            return Err(error).or_exit(Exit::Usage);
+        }
         written => written.or_exit(Exit::Environment)?,
     };
     print(&args.to.display().to_string())?;

@@ -24,6 +24,27 @@ pub(super) fn check_replaceable(folder: &Path) -> Result<(), PublishError> {
     }
 }
 
+/// Fails if `folder` has the page of a run that `files` neither keep nor replace.
+pub(super) fn check_pages_kept(folder: &Path, files: &Files) -> Result<(), PublishError> {
+    let is_lost = |run: &PathBuf| {
+        let pages = ["report.html", "report.md"].map(|name| run.join(name));
+        pages.iter().any(|page| page.exists()) && !pages.iter().any(|page| files.contains_key(page))
+    };
+    let lost = entries(folder).filter(is_lost);
+    let mut names = Vec::from_iter(
+        lost.filter_map(|run| Some(run.file_name()?.to_string_lossy().into_owned())),
+    );
+    names.sort();
+    match names.first() {
+        None => Ok(()),
+        Some(first) => Err(PublishError::WouldDelete {
+            folder: folder.display().to_string(),
+            count: names.len(),
+            first: first.clone(),
+        }),
+    }
+}
+
 /// Writes the changed `files`, and deletes all other visible files in `folder`.
 pub(super) fn write(folder: &Path, files: &Files) -> Result<(), FolderError> {
     for (path, content) in files {

@@ -75,6 +75,12 @@ pub enum PublishError {
          an earlier `kab publish`"
     )]
     Occupied(String),
+    #[error(
+        "adding a run would delete pages in {folder} ({count} in all, such as `{first}`), because kab has no data for them, \
+         or the suite no longer has them; publish the run to another folder, or first replace all pages with `kab \
+         publish SUITE_FOLDER {folder}`"
+    )]
+    WouldDelete { folder: String, count: usize, first: String },
 }
 
 /// A suite and the data of its runs.
@@ -85,12 +91,14 @@ pub struct Publication {
     runs: BTreeMap<String, RunData>,
     /// The names of the runs that [`Self::replace`] added.
     replacements: Vec<String>,
+    /// Whether [`Self::write`] must refuse to delete the page of a run.
+    pub keeps_all_pages: bool,
 }
 
 impl Publication {
     /// Creates a publication without any run data.
     pub const fn new(record: SuiteRecord) -> Self {
-        Self { record, runs: BTreeMap::new(), replacements: Vec::new() }
+        Self { record, runs: BTreeMap::new(), replacements: Vec::new(), keeps_all_pages: false }
     }
 
     /// Creates a publication that takes a run of any scenario.
@@ -283,6 +291,9 @@ impl Publication {
             to.join(PUBLISHED_RECORD),
             serde_json::to_vec_pretty(&self.record).map_err(ReportError::from)?,
         );
+        if self.keeps_all_pages {
+            folder::check_pages_kept(to, &files)?;
+        }
         folder::write(to, &files)?;
         Ok(matrix)
     }

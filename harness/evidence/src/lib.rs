@@ -27,7 +27,7 @@ mod storage;
 mod summary;
 pub mod tenant;
 
-pub use kab_terms::{counts, credentials};
+pub use kab_terms::{controllers, counts, credentials};
 pub use raw::{attempt, contend, event, oplog, series, span, store, watch};
 pub use storage::{folder, jsonl, lock, rounds, suite};
 pub use summary::{calibration, capacity, host, record};

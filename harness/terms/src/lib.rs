@@ -1,6 +1,7 @@
 //! Types and texts shared by `kab-scenario`, `kab-wire` and `kab-evidence`, which must not depend on each
 //! other. Their serialized names are part of the scenario format and of stored runs.
 
+pub mod controllers;
 pub mod counts;
 pub mod credentials;
 

@@ -38,7 +38,7 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     alarms::reject_for_single_run(args.reference.as_deref())?;
     let started = ClockAnchor::now();
     let Some((loaded, plan)) = load_and_plan(args)? else { return Ok(Exit::Usage) };
-    super::surroundings::warn([(&loaded, &plan)]);
+    super::surroundings::warn([(&loaded, &plan)], args.dry_run);
     let name = &loaded.scenario.metadata.name;
     let rounds = args.repeat.unwrap_or(1);
     if rounds > 1 {

@@ -81,7 +81,7 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         args.cluster.check_lab()?;
     }
     let requirements = Requirements::of(names.zip(&planned.plans), &args.assets)?;
-    super::surroundings::warn(runs.iter().map(|run| &run.loaded).zip(&planned.plans));
+    super::surroundings::warn(runs.iter().map(|run| &run.loaded).zip(&planned.plans), args.dry_run);
     if args.dry_run {
         print(&format!("suite {}: {}\n", metadata.name, metadata.summary))?;
         print_plans(runs, &planned.plans)?;

@@ -1,16 +1,19 @@
 //! Tests `kab up` and `kab down`: the kubeconfig works, and stopping a cluster removes it completely.
 
+use std::path::Path;
+
 use kab_evidence::event::EventKind;
 use kab_test_needs::needs;
 use rustix::process::Signal;
 
+use crate::common::shell::Shell;
 use crate::common::{KabOutput, KabProcess, Sandbox, assert_exit};
 
 fn up(sandbox: &Sandbox) -> String {
     let out = sandbox.output(&["up"]);
     assert!(assert_exit(&out, 0).contains("its context is \"kab\""));
     let path = String::from_utf8(out.stdout).unwrap().trim().to_owned();
-    assert!(std::path::Path::new(&path).is_file(), "{path}");
+    assert!(Path::new(&path).is_file(), "{path}");
     path
 }
 
@@ -27,19 +30,29 @@ fn up_prints_a_kubeconfig_and_down_removes_everything() {
     let down = sandbox.output(&["down"]);
     assert_exit(&down, 0);
     sandbox.assert_nothing_left(&ports);
-    assert!(!std::path::Path::new(&kubeconfig).exists());
+    assert!(!Path::new(&kubeconfig).exists());
     let again = sandbox.output(&["down"]);
     assert_eq!(again.status.code(), Some(4), "there is nothing to stop any more");
 }
 
 #[needs(kubectl, variants)]
 #[test]
-fn kubectl_works_with_the_kubeconfig() {
+fn kubectl_works_with_the_kubeconfig_and_a_quota_acts() {
     let sandbox = Sandbox::new();
-    let args = ["--kubeconfig", &up(&sandbox), "get", "namespaces", "-o", "name"];
-    let kubectl = std::process::Command::new("kubectl").args(args).output();
+    let shell = Shell::new(&sandbox, Path::new(&up(&sandbox)));
+    let names = shell.run("kubectl get namespaces -o name", "");
+    let over_quota = shell.run(
+        "kubectl create quota few --hard secrets=0
+        kubectl wait quota/few --for jsonpath={.status.used.secrets}=0 --timeout 2m
+        kubectl create secret generic one",
+        "",
+    );
     assert_exit(&sandbox.output(&["down"]), 0);
-    let names = String::from_utf8(kubectl.unwrap().stdout).unwrap();
+    assert!(
+        over_quota.as_ref().is_err_and(|error| error.contains("exceeded quota")),
+        "{over_quota:?}"
+    );
+    let names = names.unwrap();
     for name in ["namespace/default", "namespace/kube-system"] {
         assert!(names.contains(name), "{names}");
     }
@@ -59,7 +72,7 @@ fn killing_kab_hold_stops_the_control_plane() {
             line.iter().any(|a| a == "hold")
                 && p.environ().is_ok_and(|e| {
                     e.get(std::ffi::OsStr::new("KAB_STATE"))
-                        .is_some_and(|s| std::path::Path::new(s).starts_with(sandbox.path()))
+                        .is_some_and(|s| Path::new(s).starts_with(sandbox.path()))
                 })
         })
         .unwrap();

@@ -25,12 +25,6 @@ pub(super) const SERVICE_IP: &str = "127.77.0.1";
 /// for the address of a socket.
 pub(super) const SEEN_FOLDER: &str = "/proc/self/cwd/apiserver";
 
-/// Controllers that clean up after applications or release their deleted volumes, and that fill ClusterRoles with an
-/// `aggregationRule`. The others look after pods, nodes and storage, which a local lab does not have.
-const CONTROLLERS: &str = "namespace-controller,garbage-collector-controller,\
-    serviceaccount-controller,clusterrole-aggregation-controller,\
-    persistentvolumeclaim-protection-controller,persistentvolume-protection-controller";
-
 /// The inputs for one attempt to start a control plane.
 #[derive(Debug)]
 pub(super) struct Plan<'a> {
@@ -302,7 +296,7 @@ impl Plan<'_> {
                 ("client-ca-file", text(identity.ca_file())),
                 ("root-ca-file", text(identity.ca_file())),
                 ("service-account-private-key-file", text(self.pki.service_accounts.clone())),
-                ("controllers", CONTROLLERS.into()),
+                ("controllers", kab_evidence::controllers::DEFAULT.into()),
                 // Only the controllers' service accounts have the necessary permissions.
                 ("use-service-account-credentials", "true".into()),
                 ("leader-elect", "false".into()),

@@ -141,6 +141,7 @@ async fn lifecycle(
     {
         recorder.warn(warning.to_owned());
     }
+    planned.inactive_quotas().into_iter().for_each(|warning| recorder.warn(warning));
     cluster.track_processes();
     let metrics = Metrics::start(&cluster, &recorder).boxed_local().await?;
 

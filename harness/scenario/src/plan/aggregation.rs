@@ -1,6 +1,7 @@
 //! Enables the controller that fills aggregated ClusterRoles (`aggregationRule`) when a cell needs
 //! it. Without it, these roles stay empty, and the permissions they grant go unnoticed.
 
+use kab_terms::controllers;
 use serde_json::Value;
 
 use crate::model::{Component, Spec, Step, Verb};
@@ -28,8 +29,7 @@ pub fn needs_aggregation(object: &Value) -> bool {
 
 /// Returns true if `--controllers=list` enables role aggregation.
 pub fn aggregates(list: &str) -> bool {
-    let has = |name: &str| list.split(',').any(|one| one.trim() == name);
-    has(CONTROLLER) || (has("*") && !has(&format!("-{CONTROLLER}")))
+    controllers::enables(list, CONTROLLER)
 }
 
 /// Enables the controller on a local control plane if a step or the operator needs it.

@@ -7,6 +7,7 @@ pub(crate) mod aggregation;
 pub(crate) mod bulk;
 pub mod describe;
 mod namespaces;
+mod quota;
 mod sharing;
 mod targets;
 
@@ -128,6 +129,7 @@ impl Plan {
                     spec.operator = None;
                 }
                 add_entity_roles(&mut spec);
+                quota::enable_if_needed(&mut spec);
                 aggregation::enable_if_needed(&mut spec);
                 bulk::disable_if_unsupported(system, &mut spec);
                 let missing = targets::missing(system, &spec)

@@ -8,6 +8,7 @@ mod system;
 
 use std::ffi::OsString;
 
+use kab_evidence::controllers;
 use kab_lab::kind::Kind;
 use kab_lab::local::{ComponentSpec, Local, LocalSpec};
 use kab_lab::process::Supervisor;
@@ -118,8 +119,9 @@ pub fn hold(args: &Up) -> Result<Exit, Failure> {
         let dir = labs.create(Some(&args.name)).or_exit(Exit::Environment)?;
         let supervisor = Supervisor::new().or_exit(Exit::Environment)?;
         let mut deaths = supervisor.deaths();
-        // Deleting a namespace needs the controller manager.
-        let controller_manager = Some(ComponentSpec::default());
+        // Deleting a namespace and enforcing a quota need the controller manager.
+        let flags = [("controllers".to_owned(), controllers::with_quota())].into();
+        let controller_manager = Some(ComponentSpec { flags });
         let spec = LocalSpec { controller_manager, ..LocalSpec::default() };
         let local = Local::start(&spec, &assets, dir.path(), &supervisor, &progress)
             .await

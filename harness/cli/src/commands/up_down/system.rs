@@ -4,6 +4,7 @@ use std::fs;
 use std::pin::pin;
 
 use anyhow::{Context, anyhow};
+use kab_evidence::controllers;
 use kab_evidence::error::with_causes;
 use kab_evidence::folder::CellFolder;
 use kab_lab::process::ProcessId;
@@ -144,6 +145,10 @@ fn plan(args: &Up, system: System) -> Result<(Loaded, Plan), Failure> {
     if system.on_kubernetes() {
         // Deleting a namespace needs the controller manager.
         sets.extend(["deployedBy=operator", "cluster.controllerManager={}"].map(str::to_owned));
+        if args.provider == UpProvider::Local {
+            let list = controllers::with_quota();
+            sets.push(format!("cluster.controllerManager.flags.controllers={list}"));
+        }
     }
     let loaded =
         kab_scenario::load_text("kab up", include_str!("system.yaml").to_owned(), None, &sets)

@@ -59,6 +59,29 @@ fn an_operator_that_does_not_work_ends_a_suite_with_its_log_and_advice() {
         assert!(ended.stderr.contains(text), "{text} is not in {}", ended.stderr);
     }
     assert!(!sandbox.out().join("operator-restart").exists());
+    assert!(!ended.stderr.contains("lack these permissions"), "{}", ended.stderr);
+}
+
+#[needs(kubectl)]
+#[test]
+fn the_denied_requests_of_an_operator_that_reconciles_nothing_are_named() {
+    let sandbox = Sandbox::new();
+    let manifests = "{ apiVersion: v1, kind: ServiceAccount, metadata: { name: till, namespace: shop } }, \
+        { apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRoleBinding, metadata: { name: till }, \
+          roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: 'system:auth-delegator' }, \
+          subjects: [{ kind: ServiceAccount, name: till, namespace: shop }] }";
+    let sets = [
+        "operator.command=[sh, -c, 'kubectl --cache-dir= get --raw /api/v1/services > /dev/null 2>&1']",
+        &format!("operator.manifests=[{manifests}]"),
+        &format!(
+            "entity={{ manifest: {}, template: {{ spec: {{ text: '{{text}}' }} }} }}",
+            parse_yaml("crd", CRD.to_owned()).unwrap()
+        ),
+    ];
+    let ended = sandbox.run(&["operator-permissions"], &sets).wait();
+    for text in [ended.stderr, sandbox.read("report.md")] {
+        assert!(text.contains("has tried to use: list services"), "{text}");
+    }
 }
 
 #[needs(kubectl)]

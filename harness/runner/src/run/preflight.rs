@@ -15,6 +15,7 @@ use super::first_object::Objects;
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
 use crate::steps::StepError;
+use crate::steps::audit::denied_permissions;
 use crate::steps::disturb::DisturbError;
 use crate::steps::test_object::{TestObject, TestObjectError};
 use crate::sync::locked;
@@ -67,7 +68,16 @@ pub async fn check(
              `object.status.observedGeneration == object.metadata.generation` to the condition"
         ));
     }
-    checked
+    let Err(failure @ (TestObjectError::NotReconciled { .. } | TestObjectError::Exited)) = &checked
+    else {
+        return checked;
+    };
+    match denied_permissions(cluster, system).await {
+        Some(permissions) => {
+            Err(TestObjectError::Denied { failure: failure.to_string(), permissions })
+        }
+        None => checked,
+    }
 }
 
 async fn check_objects(

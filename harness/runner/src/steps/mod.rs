@@ -7,7 +7,7 @@
 
 mod access;
 pub(crate) mod apply;
-mod audit;
+pub mod audit;
 mod boundary;
 mod changed_fields;
 mod check;

@@ -54,6 +54,10 @@ pub enum TestObjectError {
     NotReconciled { what: &'static str, condition: String, at_most: Duration },
     #[error("the operator exited before it reconciled a first object")]
     Exited,
+    #[error(
+        "{failure}. Its roles lack these permissions, which it has tried to use: {permissions}"
+    )]
+    Denied { failure: String, permissions: String },
     #[error("the deleted object still exists, because the operator did not remove its finalizer")]
     NotDeleted,
     #[error(transparent)]

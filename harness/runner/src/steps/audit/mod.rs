@@ -2,6 +2,7 @@
 //! smallest role that allows them. By default, the account is that of the operator under test.
 
 mod changes;
+mod denied;
 mod log;
 mod outage;
 mod quiet;

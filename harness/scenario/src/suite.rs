@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use crate::check::schema;
 use crate::diagnostic::problem::{Problem, Problems};
 use crate::diagnostic::source::{Place, Source};
-use crate::diagnostic::suggest::suggestion;
+use crate::diagnostic::suggest::{nearest, suggestion};
 use crate::expand::parameters::is_field;
 use crate::load::{Loaded, load};
 use crate::parse::built_in;
@@ -73,6 +73,11 @@ pub fn load_suite(
     let mut left_out = Vec::<Problem>::new();
     let mut listed = file.list(sets, systems)?;
     drop_parameters_of_others(&mut listed);
+    // The scenario has no mistake then.
+    let is_in_argument = |problem: &Problem| {
+        let source = problem.place().source();
+        source.name() == "--set" && sets.iter().any(|set| set == source.text())
+    };
     for Listed { part, name, scenario, sets, rounds, place } in listed {
         if runs.iter().any(|run| run.name == name) {
             let message = format!("this suite already contains `{name}`");
@@ -94,6 +99,7 @@ pub fn load_suite(
                 let unsupported = errors.iter().take(1).cloned();
                 left_out.extend(unsupported.map(|one| one.leaves_out(format!("`{name}`"))));
             }
+            Err(errors) if errors.iter().all(is_in_argument) => return Err(errors),
             Err(errors) => {
                 problems.push(Problem::new(place, "this scenario is invalid"));
                 problems.extend(errors.iter().cloned());
@@ -111,7 +117,7 @@ pub fn load_suite(
     Ok(LoadedSuite { suite, runs, left_out, moved })
 }
 
-/// A parameter applies to the scenarios that have it. If none has it, each reports it as unknown.
+/// A parameter applies to the scenarios that have it. If none has it, those with a similar one report it as unknown, or else all.
 fn drop_parameters_of_others(runs: &mut [Listed]) {
     let name = |set: &str| set.split('=').next().unwrap_or_default().to_owned();
     let may_be_parameter = |set: &String| !name(set).contains('.') && !is_field(&name(set));
@@ -121,7 +127,12 @@ fn drop_parameters_of_others(runs: &mut [Listed]) {
     let parameters = Vec::from_iter(runs.iter().map(|run| parameters_of(&run.scenario)));
     let all = parameters.concat();
     for (run, own) in runs.iter_mut().zip(&parameters) {
-        run.sets.retain(|set| own.contains(&name(set)) || !all.contains(&name(set)));
+        run.sets.retain(|set| {
+            let similar = nearest(&name(set), all.iter().map(String::as_str));
+            let meant =
+                if all.contains(&name(set)) { Some(name(set)) } else { similar.map(str::to_owned) };
+            !may_be_parameter(set) || meant.is_none_or(|meant| own.contains(&meant))
+        });
     }
 }
 

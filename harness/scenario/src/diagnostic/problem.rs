@@ -85,6 +85,23 @@ impl Problem {
         self
     }
 
+    /// Makes the problem speak of the parameter `name`, instead of the field that got its value. The help
+    /// of a field describes only that field.
+    pub(crate) fn of_parameter(mut self, name: &str, description: Option<&str>) -> Self {
+        let named = self.message.strip_prefix('`').and_then(|rest| rest.split_once("` "));
+        match named {
+            Some((field, predicate)) => {
+                if self.help.as_ref().is_some_and(|help| help.starts_with(&format!("`{field}`: ")))
+                {
+                    self.help = description.map(|text| format!("`{name}`: {text}"));
+                }
+                self.message = format!("`{name}` {predicate}");
+            }
+            None => self.message = format!("`{name}` is invalid: {}", self.message),
+        }
+        self
+    }
+
     /// Points to a second place of the same source.
     pub fn also(mut self, place: Place, label: impl Into<String>) -> Self {
         self.also = Some((place, label.into()));

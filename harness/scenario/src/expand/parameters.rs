@@ -48,6 +48,25 @@ pub fn apply(root: &mut Node, arguments: &[String]) -> Vec<Problem> {
     problems
 }
 
+/// If some `problems` are about the values of parameters in `--set`, keeps only one for each of these. Others can be their
+/// consequences, and name fields that the user has never seen.
+pub fn in_users_words(root: &Node, problems: Vec<Problem>) -> Vec<Problem> {
+    let parameters = root.at("/spec/parameters").map(|found| found.node.entries());
+    let mut own = Vec::new();
+    for (key, parameter) in parameters.unwrap_or_default() {
+        let assignment = format!("{}=", key.name);
+        let is_about_value = |problem: &&Problem| {
+            let source = problem.place().source();
+            source.name() == "--set" && source.text().starts_with(&assignment)
+        };
+        if let Some(problem) = problems.iter().find(is_about_value) {
+            own.push(problem.clone().of_parameter(&key.name, parameter.text_at("description")));
+        }
+    }
+    // A suite leaves out a scenario whose only problems are limits of the provider.
+    if own.iter().all(Problem::is_unsupported) { problems } else { own }
+}
+
 /// Returns true if `spec` has a field `name`.
 pub fn is_field(name: &str) -> bool {
     let fields = schema().pointer("/$defs/Spec/properties").and_then(Value::as_object);

@@ -221,7 +221,7 @@ fn load_with(
         warnings.extend(left_out);
     }
     problems.extend(rejected.into_iter().filter(|_| is_strict));
-    Problems::check(hidden(problems))?;
+    Problems::check(hidden(parameters::in_users_words(&root, problems)))?;
     let scenario: Scenario = serde_json::from_value(root.to_json()).map_err(|why| {
         // A fallback: schema validation should have caught this.
         root.problem(format!("this is not a scenario: {why}"))

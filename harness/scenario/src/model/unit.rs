@@ -199,13 +199,13 @@ impl fmt::Display for Span {
     }
 }
 
-/// A number of bytes: `256B`, `20kB`, `64MiB`.
+/// A number of bytes: `256B`, `20kB`, `64MiB`, or `1.5Gi` as in Kubernetes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Bytes(u64);
 
 impl_quantity!(
     Bytes,
-    r"^[0-9]+(B|kB|MB|GB|KiB|MiB|GiB)$",
+    r"^[0-9]+(B|(\.[0-9]+)?(k|M|G|Ki|Mi|Gi)B?)$",
     "kab-bytes",
     "a size such as 256B, 20kB (1000) or 64MiB (1024)"
 );
@@ -237,11 +237,26 @@ impl FromStr for Bytes {
 
     fn from_str(s: &str) -> Result<Self, Self::Err> {
         let unit = s.find(|c: char| c.is_ascii_alphabetic()).ok_or_else(|| Self::bad(s))?;
+        let (number, unit) = s.split_at(unit);
+        // Kubernetes writes its units without the B.
+        let is_unit = |name: &str| name == unit || name.strip_suffix('B') == Some(unit);
         let (_, size) =
-            BYTE_UNITS.iter().find(|(name, _)| *name == &s[unit..]).ok_or_else(|| Self::bad(s))?;
-        let number: u64 = s[..unit].parse().map_err(|_| Self::bad(s))?;
-        number.checked_mul(*size).map(Self).ok_or_else(|| Self::bad(s))
+            BYTE_UNITS.iter().find(|(name, _)| is_unit(name)).ok_or_else(|| Self::bad(s))?;
+        times(number, *size).map(Self).ok_or_else(|| Self::bad(s))
     }
+}
+
+/// Multiplies `size` by a `number` that can have a fraction. Rounds up, as Kubernetes does.
+fn times(number: &str, size: u64) -> Option<u64> {
+    let Some((whole, fraction)) = number.split_once('.') else {
+        return number.parse::<u64>().ok()?.checked_mul(size);
+    };
+    if size == 1 || whole.is_empty() || fraction.is_empty() {
+        return None;
+    }
+    let scale = 10_u128.checked_pow(u32::try_from(fraction.len()).ok()?)?;
+    let digits: u128 = format!("{whole}{fraction}").parse().ok()?;
+    u64::try_from(digits.checked_mul(size.into())?.div_ceil(scale)).ok()
 }
 
 impl fmt::Display for Bytes {
@@ -273,7 +288,18 @@ mod tests {
             assert_eq!(crate::testing::with_steps(&steps), "");
         }
         assert_eq!("250ms".parse::<Span>().unwrap().duration(), Duration::from_millis(250));
-        assert_eq!("64MiB".parse::<Bytes>().unwrap().get(), 64 << 20);
+        for (size, bytes) in [
+            ("64MiB", 64 << 20),
+            ("4Gi", 4 << 30),
+            ("1.5Gi", 3 << 29),
+            ("512M", 512_000_000),
+            ("0.5kB", 500),
+            ("2k", 2_000),
+        ] {
+            assert_eq!(size.parse::<Bytes>().unwrap().get(), bytes);
+            let step = format!("{{ name: a, request: {{ path: /a, filler: {size} }} }}");
+            assert!(!crate::testing::with_steps(&step).contains("a size such as"), "{size}");
+        }
     }
 
     #[test]
@@ -284,7 +310,7 @@ mod tests {
         for bad in ["", "20", "-1s", "1d", "s", "99999999999999999999h", "é5s"] {
             assert!(bad.parse::<Span>().is_err(), "{bad}");
         }
-        for bad in ["", "1", "1.5MB", "1KB", "99999999999999GiB"] {
+        for bad in ["", "1", "1.5B", "1.Gi", "1.2.3Gi", "500m", "1KB", "99999999999999GiB"] {
             assert!(bad.parse::<Bytes>().is_err(), "{bad}");
         }
     }

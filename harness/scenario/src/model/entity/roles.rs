@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::Entity;
+use super::{Entity, Outline};
 use crate::model::{Access, Permission};
 
 const RBAC: &str = "rbac.authorization.k8s.io/";
@@ -10,6 +10,15 @@ const RBAC: &str = "rbac.authorization.k8s.io/";
 /// The roles that Kubernetes brings, beside those whose name starts with `system:`.
 const BUILT_IN: [&str; 5] =
     ["cluster-admin", "admin", "edit", "view", "extension-apiserver-authentication-reader"];
+
+/// Those of Kubernetes' roles that have a rule for every kind.
+const FOR_EVERY_KIND: [&str; 5] = [
+    "cluster-admin",
+    "system:kube-controller-manager",
+    "system:controller:generic-garbage-collector",
+    "system:controller:namespace-controller",
+    "system:controller:resourcequota-controller",
+];
 
 /// What a binding grants to these, it grants to everybody. So it does not count as intended.
 const EVERYBODY: [&str; 4] = [
@@ -29,6 +38,17 @@ impl Entity {
         if self.roles.is_empty() {
             return Some("the roles and bindings that come with the CRD".to_owned());
         }
+        if let Some(missing) = self.missing_bound_role() {
+            return Some(missing);
+        }
+        let Outline { group, plural, .. } = self.outline();
+        if self.roles.iter().any(|role| covers(role, &group, &plural)) {
+            return None;
+        }
+        Some(format!("a role with a rule for `{plural}.{group}`"))
+    }
+
+    fn missing_bound_role(&self) -> Option<String> {
         self.roles.iter().find_map(|binding| {
             let kind = binding["roleRef"]["kind"].as_str()?;
             let name = binding["roleRef"]["name"].as_str()?;
@@ -63,6 +83,17 @@ impl Access {
         }
         self.objects.extend_from_slice(roles);
     }
+}
+
+/// Returns true if a role, or the built-in role of a binding, has a rule for the kind or for one of its subresources.
+fn covers(object: &Value, group: &str, plural: &str) -> bool {
+    let names = |list: &Value, wanted: &str| {
+        let names = list.as_array().into_iter().flatten().filter_map(Value::as_str);
+        names.filter_map(|name| name.split('/').next()).any(|name| name == wanted || name == "*")
+    };
+    let mut rules = object["rules"].as_array().into_iter().flatten();
+    rules.any(|rule| names(&rule["apiGroups"], group) && names(&rule["resources"], plural))
+        || FOR_EVERY_KIND.iter().any(|role| object["roleRef"]["name"] == *role)
 }
 
 /// Returns `None` for a ClusterRole or a ClusterRoleBinding.
@@ -112,14 +143,45 @@ mod tests {
         assert_eq!(intended, ["shop/app", "group:auditors"]);
     }
 
+    fn missing(roles: Vec<Value>) -> Option<String> {
+        let manifest = json!({ "spec": { "group": "a.io", "names": { "plural": "fans" } } });
+        Entity { manifest, roles, ..Entity::default() }.missing_roles()
+    }
+
+    fn role(namespace: &str, group: &str, resource: &str) -> Value {
+        json!({
+            "kind": "Role", "metadata": { "name": "reader", "namespace": namespace },
+            "rules": [{ "apiGroups": [group], "resources": [resource], "verbs": ["get"] }],
+        })
+    }
+
     #[test]
     fn a_binding_needs_its_role() {
-        let missing = |roles: Vec<Value>| Entity { roles, ..Entity::default() }.missing_roles();
-        let role = |namespace: &str| json!({ "kind": "Role", "metadata": { "name": "reader", "namespace": namespace } });
+        let of_fans = |namespace| role(namespace, "a.io", "fans");
         assert!(missing(Vec::new()).is_some());
-        assert_eq!(missing(vec![binding("reader", json!([])), role("shop")]), None);
-        assert_eq!(missing(vec![binding("system:auth-delegator", json!([]))]), None);
-        let elsewhere = missing(vec![binding("reader", json!([])), role("bank")]);
+        assert_eq!(missing(vec![binding("reader", json!([])), of_fans("shop")]), None);
+        assert_eq!(missing(vec![binding("system:auth-delegator", json!([])), of_fans("a")]), None);
+        let elsewhere = missing(vec![binding("reader", json!([])), of_fans("bank")]);
         assert!(elsewhere.unwrap().contains("the Role `reader`"));
+    }
+
+    #[test]
+    fn some_role_must_have_a_rule_for_the_kind() {
+        for (group, resource, is_enough) in [
+            ("a.io", "fans/status", true),
+            ("*", "*", true),
+            ("a.io", "lamps", false),
+            ("b.io", "*", false),
+            ("coordination.k8s.io", "leases", false),
+        ] {
+            let expected = (!is_enough).then(|| "a role with a rule for `fans.a.io`".to_owned());
+            assert_eq!(
+                missing(vec![role("shop", group, resource)]),
+                expected,
+                "{resource}.{group}"
+            );
+        }
+        assert_eq!(missing(vec![binding("cluster-admin", json!([]))]), None);
+        assert!(missing(vec![binding("view", json!([]))]).is_some());
     }
 }

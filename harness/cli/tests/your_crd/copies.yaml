@@ -12,7 +12,8 @@ spec:
     patch: {}
     status: { points: [{ "{repeat:100..100}": a point of this survey }] }
   steps:
-    - { name: fill, seed: { count: 120, bulk: true, withStatus: true } }
+    - { name: fill, seed: { count: 120, bulk: true, withStatus: true, shares: 3 } }
+    - { name: listen, subscribe: { count: 3, client: raw, shares: 3 } }
     - name: complete
       wait:
         of: fill
@@ -20,7 +21,8 @@ spec:
         atMost: 30s
     - name: change
       load: { arrivals: { closed: { clients: 2, until: { operations: 120 } } }, mix: { patch: 1 }, keys: { of: fill, pick: sequential } }
-    - { name: all, request: { path: "/apis/{entity:group}/v2/{entity:plural}", as: admin, select: /items } }
+    - { name: all, request: { path: "/apis/{entity:group}/{entity:version}/{entity:plural}", as: admin, select: /items } }
+    - { name: third, request: { path: "/apis/{entity:group}/v2/{entity:plural}?labelSelector=kab.dev/share%3D1", as: admin, select: /items } }
     - { name: count, contend: { strategy: put, counter: annotation, writers: [2], for: 500ms } }
   claims:
     - id: copies-are-valid
@@ -37,4 +39,9 @@ spec:
       statement: The counter has each acknowledged update.
       confirmed: count.acknowledged > 0 && count.lost + count.invented == 0
       refuted: count.acknowledged == 0 || count.lost + count.invented > 0
+      expect: { bare: confirmed }
+    - id: copies-have-shares
+      statement: After the changes, a share still has a third of the copies.
+      confirmed: third.count == 40 && listen.openedWatchers == 3
+      refuted: third.count != 40 || listen.openedWatchers < 3
       expect: { bare: confirmed }

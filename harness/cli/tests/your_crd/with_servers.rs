@@ -30,7 +30,7 @@ fn copies_are_valid_objects_with_their_status() {
     let sandbox = Sandbox::new();
     let output = sandbox.run(&[&file("copies.yaml")], &[]).wait();
     assert_eq!(output.code, Some(0), "{}", output.stderr);
-    assert_eq!(sandbox.completed_record(&output).verdicts.len(), 3);
+    assert_eq!(sandbox.completed_record(&output).verdicts.len(), 4);
 }
 
 #[needs(variants)]

@@ -129,16 +129,24 @@ impl Object<'_> {
             Fields::Templated(template) => Some(template.of(input.kind)),
             _ => None,
         };
-        if let Some(compiled) = compiled.filter(|compiled| !compiled.labels.is_empty()) {
+        let labels = compiled.map(|compiled| &compiled.labels).filter(|labels| !labels.is_empty());
+        // A patch leaves the label of the share alone, but an update would remove it.
+        let share = match input.kind {
+            OpKind::Update => share::of(input.name, self.shares),
+            _ => None,
+        };
+        if labels.is_some() || share.is_some() {
             put(br#""labels":{"#);
-            compiled.labels.write(input, &mut put);
-            put(b"},");
-        } else if input.kind == OpKind::Update
-            && let Some(share) = share::of(input.name, self.shares)
-        {
-            for part in [r#""labels":{""#, share::LABEL, r#"":""#, &share, r#""},"#] {
-                put(part.as_bytes());
+            if let Some(labels) = labels {
+                labels.write(input, &mut put);
             }
+            if let Some(share) = &share {
+                put(if labels.is_some() { b"," } else { b"" });
+                for part in ["\"", share::LABEL, r#"":""#, share, "\""] {
+                    put(part.as_bytes());
+                }
+            }
+            put(b"},");
         }
         for part in [r#""annotations":{""#, OP_ANNOTATION, r#"":""#, input.op.text().as_str()] {
             put(part.as_bytes());

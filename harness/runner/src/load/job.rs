@@ -198,8 +198,12 @@ impl Job {
             Endpoint::Apiserver { namespace, kubeconfigs } => (
                 self.accounts(kubeconfigs).await?,
                 match existing.and_then(|existing| existing.shares) {
-                    // Only Todos have shares.
-                    Some(shares) => Arc::new(CustomResource { shares, ..todo_resource(namespace) }),
+                    Some(shares) => dialect_with_shares(
+                        traffic.resource,
+                        self.entity.as_ref(),
+                        namespace,
+                        shares,
+                    ),
                     None => spread_dialect(
                         traffic.resource,
                         self.entity.as_ref(),
@@ -240,18 +244,29 @@ impl Job {
 /// Returns the request format for `resource` at the API server. `custom` is the scenario's own
 /// entity, if it has one.
 pub fn dialect(resource: Resource, custom: Option<&Outline>, namespace: &str) -> Arc<dyn Dialect> {
+    dialect_with_shares(resource, custom, namespace, 1)
+}
+
+/// Like [`dialect`], for objects that a `seed` step has divided into `shares`.
+fn dialect_with_shares(
+    resource: Resource,
+    custom: Option<&Outline>,
+    namespace: &str,
+    shares: u32,
+) -> Arc<dyn Dialect> {
+    let with_shares = |resource| Arc::new(CustomResource { shares, ..resource });
     match (resource, custom) {
-        (Resource::Entity, None) => Arc::new(todo_resource(namespace)),
+        (Resource::Entity, None) => with_shares(todo_resource(namespace)),
         (Resource::Entity, Some(custom)) => {
             let template = Template::new(&custom.template, &custom.patch);
-            Arc::new(custom_resource(custom, namespace).with_template(template))
+            with_shares(custom_resource(custom, namespace).with_template(template))
         }
         (Resource::Status, custom) => {
             // Only scenarios with an entity have a status.
             let custom = custom.cloned().unwrap_or_default().of_status();
             let template = Template::new(&custom.template, &custom.patch);
             let resource = custom_resource(&custom, namespace).with_template(template);
-            Arc::new(if custom.status_is_field { resource } else { resource.status() })
+            with_shares(if custom.status_is_field { resource } else { resource.status() })
         }
         (Resource::ConfigMap, _) => Arc::new(BuiltIn::config_maps(namespace)),
         (Resource::Lease, _) => Arc::new(BuiltIn::leases(namespace)),

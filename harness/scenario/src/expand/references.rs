@@ -66,6 +66,8 @@ pub fn fill_names(root: &mut Node, written_group: Option<&str>) -> Option<Proble
         let name = root.at(pointer)?.node.text()?.to_owned();
         replace(root.at_mut("/spec/steps")?, reference, &name);
     }
+    let version = tested_version(root)?.to_owned();
+    replace(root.at_mut("/spec/steps")?, "{entity:version}", &version);
     let old = written_group.filter(|old| Some(*old) != group(root))?;
     let step = root
         .items_at("/spec/steps")
@@ -75,6 +77,15 @@ pub fn fill_names(root: &mut Node, written_group: Option<&str>) -> Option<Proble
         format!("this step names the group {}, so it does not test your CRD", quoted(old));
     let help = "use `suite:your-crd`, or write `{entity:group}` and `{entity:plural}` in a copy of this scenario";
     Some(step.problem(message).help(help).warning())
+}
+
+fn tested_version(root: &Node) -> Option<&str> {
+    let entity = root.at("/spec/entity")?.node;
+    if let Some(version) = entity.text_at("version") {
+        return Some(version);
+    }
+    let is_stored = |version: &&Node| version.get("storage").is_some_and(|on| on.to_json() == true);
+    entity.items_at("/manifest/spec/versions").iter().find(is_stored)?.text_at("name")
 }
 
 pub fn group(root: &Node) -> Option<&str> {

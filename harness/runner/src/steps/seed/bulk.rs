@@ -70,7 +70,7 @@ pub(super) async fn write_rest(
     let path = |index| format!("{collection}/{}", work.todos.code(index));
     let client = connect(cluster.admin()?).await?;
     let original = Original::read(&path(0), etcd).await?;
-    shares::label(1, step, work, cluster, &namespace).await?;
+    shares::label(1, step, work, cluster, &collection).await?;
     into_etcd(original, step, work, etcd).await?;
     await_visible(path(step.count - 1), cluster, &client).await
 }

@@ -10,13 +10,13 @@ use kab_cluster::client::connect;
 use kab_evidence::id::OpId;
 use kab_evidence::oplog::OpKind;
 use kab_load::dialect::{OpInput, RequestBuffer};
-use kab_load::{Dialect, Work};
+use kab_load::{Dialect, Work, share};
 use kab_scenario::model::{Resource, Seed};
 use kube::Client;
 use serde_json::Value;
 
-use super::DEADLINE;
 use super::bulk::{BulkError, store};
+use super::{DEADLINE, shares};
 use crate::api::{HttpRequest, send};
 use crate::cluster::Cluster;
 use crate::load::job::spread_dialect;
@@ -42,6 +42,9 @@ impl Objects<'_> {
         if self.step.with_status && has_status {
             self.write_statuses(created).await?;
         }
+        let first = self.path(0);
+        let collection = first.rsplit_once('/').unwrap_or_default().0;
+        shares::label(created, self.step, self.work, self.cluster, collection).await?;
         if self.step.bulk {
             return self.copy_first().await.map(Some);
         }
@@ -75,10 +78,17 @@ impl Objects<'_> {
         let object: Value = serde_json::from_slice(&value).unwrap_or_default();
         let uid = object["metadata"]["uid"].as_str().ok_or(BulkError::NotJson)?;
         let first_name = self.work.todos.code(0);
+        let share_label = |name: &str| {
+            Some(format!(r#""{}":"{}""#, share::LABEL, share::of(name, self.step.shares)?))
+        };
         let copies = (1..self.step.count).map(|index| {
             let name = self.work.todos.code(index);
             let copy = replaced(&value, first_name.as_bytes(), name.as_bytes());
             let copy = replaced(&copy, uid.as_bytes(), numbered_uid(uid, index).as_bytes());
+            let copy = match share_label(&first_name).zip(share_label(&name)) {
+                Some((first, own)) => replaced(&copy, first.as_bytes(), own.as_bytes()),
+                None => copy,
+            };
             let ops = [0, index].map(|index| self.work.op(index).to_string());
             (format!("{folder}/{name}"), replaced(&copy, ops[0].as_bytes(), ops[1].as_bytes()))
         });

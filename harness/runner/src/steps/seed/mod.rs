@@ -72,7 +72,8 @@ pub async fn run(
         }
     } else {
         let namespace = system.namespace().await;
-        stop.interrupt(shares::label(created, step, &spec.work, cluster, &namespace))
+        let collection = todo_resource(&namespace).path;
+        stop.interrupt(shares::label(created, step, &spec.work, cluster, &collection))
             .await
             .transpose()?;
     }

@@ -1,4 +1,4 @@
-//! Labels the Todos of a `seed` step with `shares` that went through the gateway, which sets no labels.
+//! Labels those objects of a `seed` step with `shares` that requests have created. The gateway and the templates lack that label.
 
 use futures::stream::{self, StreamExt, TryStreamExt};
 use kab_cluster::client::connect;
@@ -8,28 +8,27 @@ use kube::api::{Patch, PatchParams, Request};
 use serde_json::json;
 
 use crate::cluster::Cluster;
-use crate::load::job::todo_resource;
 use crate::steps::StepError;
 
-/// Labels the first `count` Todos of `work`.
+/// Labels the first `count` objects of `work`. `collection` is their path.
 pub(super) async fn label(
     count: u64,
     step: &Seed,
     work: &Work,
     cluster: &Cluster<'_>,
-    namespace: &str,
+    collection: &str,
 ) -> Result<(), StepError> {
     if step.shares == 1 {
         return Ok(());
     }
     let client = connect(cluster.admin()?).await?;
-    let todos = Request::new(todo_resource(namespace).path);
+    let objects = Request::new(collection);
     let patches = stream::iter(0..count).map(async |index| {
         let name = work.todos.code(index);
         let label = Patch::Merge(
             json!({ "metadata": { "labels": { share::LABEL: share::of(&name, step.shares) } } }),
         );
-        let request = todos.patch(&name, &PatchParams::default(), &label);
+        let request = objects.patch(&name, &PatchParams::default(), &label);
         client.request_text(request.map_err(kube::Error::BuildRequest)?).await.map(drop)
     });
     let labelled = patches.buffer_unordered(step.in_flight as usize).try_collect().await;

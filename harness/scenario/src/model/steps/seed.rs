@@ -52,7 +52,7 @@ pub struct Seed {
     /// Also writes `entity.status` to each object, if your entity has one [default: false].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub with_status: bool,
-    /// Divides the Todos into this many shares, for watchers with the same `shares`; with `bulk`. Each gets its share
+    /// Divides the objects into this many shares, for watchers with the same `shares`; with `bulk`. Each gets its share
     /// as the label `kab.dev/share`.
     #[serde(default = "one", skip_serializing_if = "is_one")]
     #[schemars(range(min = 1, max = 1_000_000))]
@@ -101,18 +101,18 @@ impl Action for Seed {
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
         let problems = load::bad_sizes(step).into_iter().chain(load::status(step, context.spec));
         let problems = problems.chain(load::bad_records(step)).chain(bad_bulk(step, context));
-        problems.chain(bad_shares(step, context)).collect()
+        problems.chain(bad_shares(step)).collect()
     }
 }
 
-fn bad_shares(step: &Node, context: &Context<'_>) -> Option<Problem> {
+fn bad_shares(step: &Node) -> Option<Problem> {
     let shares = step.get("shares").filter(|shares| shares.count() > Some(1))?;
+    if step.get("namespaces").is_some() {
+        let problem = shares.problem("`shares` cannot be combined with `namespaces`");
+        return Some(problem.help("watchers with `namespaces` already get one namespace each"));
+    }
     let is_bulk = step.get("bulk").is_some_and(|bulk| bulk.to_json() == true);
-    (!is_bulk || context.spec.get("entity").is_some()).then(|| {
-        shares.problem("`shares` needs `bulk: true`, and Todos").help(
-            "for your own CRD, put a label into its template, and give the watchers a `selector`",
-        )
-    })
+    (!is_bulk).then(|| shares.problem("`shares` needs `bulk: true`").help("add it to this step"))
 }
 
 fn bad_bulk(step: &Node, context: &Context<'_>) -> Option<Problem> {

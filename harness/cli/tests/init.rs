@@ -4,10 +4,12 @@
 use std::fs;
 
 use kab_test_needs::needs;
+use serde_json::json;
 
-use crate::common::Sandbox;
+use crate::common::{Sandbox, assert_exit};
 
 const CRD: &str = include_str!("coupons.crd.yaml");
+const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 const COUPON: &str = "apiVersion: shop.example.com/v1\nkind: Coupon\n";
 
 struct Outcome {
@@ -69,7 +71,6 @@ fn kab_says_what_it_copies_from_a_sample() {
     assert!(code == Some(0) && !stderr.contains("credential") && !stderr.contains("finalizers"));
     for (fields, cause) in [
         ("spec: { uses: many }", "`spec.uses`: \"many\" is not of type \"integer\""),
-        ("spec: { usse: 1 }", "does not define `spec.usse`"),
         ("spec:\n  uses: {{ .Values.uses }}", "helm template"),
     ] {
         let Outcome { code, stderr, scenario } = with(fields);
@@ -124,12 +125,21 @@ fn kab_names_what_the_scenario_lacks_of_a_sample() {
     let (stderr, scenario) = with("status: { phase: Spent }", &[]);
     assert!(scenario.contains("Spent") && !stderr.contains("leaves out"), "{stderr}{scenario}");
     let (stderr, scenario) = with("status: { phase: Spent }", &["--operator", "true"]);
+    let spec = &kab_scenario::parse_yaml("coupons.yaml", scenario).unwrap()["spec"];
     assert!(
-        !scenario.contains("Spent") && stderr.contains("the operator must write it"),
-        "{stderr}"
+        spec["entity"]["status"]["phase"] == "Spent"
+            && !spec["steps"].to_string().contains("tatus")
     );
-    let (stderr, scenario) = with("status: { phse: Spent }", &[]);
-    assert!(!scenario.contains("Spent") && stderr.contains("`status.phse`"), "{stderr}");
+    assert!(stderr.contains("the operator must write it"), "{stderr}");
+    for (fields, named) in [
+        ("spec: { usse: Lost }\nstatus: { phase: Spent }", "does not define: `spec.usse`"),
+        ("status: { phse: Lost, phase: Spent }", "does not define: `status.phse`"),
+        ("status: { turn: Lost, phase: Spent }", "that the CRD rejects: `status.turn`"),
+    ] {
+        let (stderr, scenario) = with(fields, &[]);
+        assert!(scenario.contains("Spent") && !scenario.contains("Lost"), "{scenario}");
+        assert!(stderr.contains(named), "{stderr}");
+    }
     let (stderr, scenario) =
         with(&format!("metadata: {{ uid: u }}\nspec: {{ text: {} }}", "a".repeat(3000)), &[]);
     assert!(
@@ -149,5 +159,51 @@ fn the_scenario_has_a_headline_and_does_not_blame_the_crd_for_a_busy_machine() {
         let is_about_time = claim["id"] == "writes-are-fast";
         assert_eq!(claim["capacity"] == true, is_about_time);
         assert_eq!(claim["needs"].to_string().contains("host.backgroundCores"), is_about_time);
+    }
+}
+
+#[test]
+fn the_largest_object_is_copied_with_the_annotation_of_kubectl() {
+    let crd = CRD.replace("uses:", "token: { type: string }, uses:");
+    let coupon = |name: &str, token: &str| {
+        let mut object = json!({
+            "apiVersion": "shop.example.com/v1", "kind": "Coupon", "metadata": { "name": name }, "spec": { "token": token },
+        });
+        object["metadata"]["annotations"] = json!({ LAST_APPLIED: object.to_string() });
+        object
+    };
+    let items = [coupon("a", "x"), coupon("b", "the-longest"), coupon("c", "y")];
+    let list = json!({ "apiVersion": "v1", "kind": "List", "items": items }).to_string();
+    let Outcome { stderr, scenario, .. } =
+        init(&[("crd.yaml", &crd), ("all.json", &list)], &["crd.yaml", "--sample", "all.json"]);
+    for note in
+        ["a copy of `b`", "the largest of 3 objects", "`spec.token` looks like", LAST_APPLIED]
+    {
+        assert!(stderr.contains(note), "{note}: {stderr}");
+    }
+    assert_eq!(scenario.matches("the-longest").count(), 2, "{scenario}");
+    let parts =
+        json!({ "spec": items[1]["spec"], "annotations": items[1]["metadata"]["annotations"] });
+    assert!(scenario.contains(&format!("sampleSize: {}B", parts.to_string().len())), "{scenario}");
+}
+
+#[test]
+fn without_its_webhook_the_version_of_the_sample_is_stored() {
+    let in_cluster = include_str!("your_crd/crd.yaml");
+    let by_url = in_cluster
+        .replace("service: { namespace: maps, name: absent }", "url: 'https://127.0.0.1:1'");
+    let sample = "{ apiVersion: maps.example.org/v2, kind: Survey, area: { grid: a } }";
+    for (crd, more) in [(in_cluster, &[][..]), (&by_url, &[]), (&by_url, &["--operator", "true"])] {
+        let sandbox = Sandbox::new();
+        fs::write(sandbox.path().join("crd.yaml"), crd).unwrap();
+        fs::write(sandbox.path().join("a.yaml"), sample).unwrap();
+        let mut command =
+            sandbox.kab(&[&["init", "crd.yaml", "--sample", "a.yaml"], more].concat());
+        assert_exit(&command.current_dir(sandbox.path()).output().unwrap(), 0);
+        let file = sandbox.path().join("surveys.yaml");
+        let entity = kab_scenario::load(file.to_str().unwrap(), &[]).unwrap().scenario.spec.entity;
+        let spec = &entity.unwrap().manifest["spec"];
+        assert_eq!([0, 1].map(|index| spec["versions"][index]["storage"] == true), [false, true]);
+        assert!(spec.get("conversion").is_none(), "{more:?}");
     }
 }

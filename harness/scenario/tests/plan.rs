@@ -222,7 +222,7 @@ spec:
 "#;
     let loaded = load_text("groups.yaml", text.to_owned(), None, &[]).unwrap();
     let plan = Plan::new(&loaded, 1).unwrap();
-    let costs: Vec<_> = plan.cells.iter().map(|cell| Cost::of(&cell.spec.steps)).collect();
+    let costs: Vec<_> = plan.cells.iter().map(|cell| Cost::of(&cell.spec)).collect();
     // 5 s, then a group that ends with `late`. Without `storm`, `probe` starts the group and does
     // not join `quiet`.
     let facts = |cost: &Cost| (cost.expected.as_secs(), cost.requests, cost.writes, cost.bytes);

@@ -23,7 +23,7 @@ pub mod values;
 
 // Short paths, so that other crates do not depend on the folder layout.
 pub use claims::speed::busy_machine;
-pub use claims::{claim, unfinished, validity};
+pub use claims::{claim, sample, unfinished, validity};
 pub use compare::{Comparison, compare};
 pub use differences::{alarm, change, conditions, latencies, side_by_side};
 pub use evaluation::{Evaluation, RunOutcome, StoredRun, evaluate, evaluate_claims, reevaluate};

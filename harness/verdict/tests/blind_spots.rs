@@ -4,7 +4,7 @@ use kab_evidence::oplog::Outcome;
 use kab_evidence::record::Verdict::{Confirmed, Inconclusive, Refuted};
 use kab_evidence::record::VerdictRecord;
 use kab_evidence::results::{
-    AccessResults, ContendResults, DisturbResults, SqlResults, StepResults,
+    AccessResults, ContendResults, DisturbResults, SampleCopy, SeedResults, SqlResults, StepResults,
 };
 use kab_evidence::watch::StreamEnd;
 use kab_scenario::model::Claim;

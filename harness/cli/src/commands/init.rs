@@ -6,14 +6,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use kab_scenario::init::{
-    Draft, Files, OperatorOptions, Sample, StatusLeftOut, draft, has_definition, is_kustomization,
-    kustomized,
+    Draft, Files, OperatorOptions, draft, has_definition, is_kustomization, kustomized,
 };
 use kab_scenario::model::is_role_or_binding;
 use kab_scenario::{ObjectInFile, Problems, crd_folder, read_objects};
 use serde_json::Value;
 
-use super::{print, print_problems, problem_style};
+use super::{print, print_problems, problem_style, sample_notes};
 use crate::args::Init;
 use crate::exit::{Exit, Failure, OrExit};
 
@@ -53,7 +52,7 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
     }
     std::fs::write(&file, &draft.text).or_exit(Exit::Environment)?;
     if let Some(sample) = &draft.sample {
-        describe_sample(sample);
+        sample_notes::print(sample, args.operator.is_some());
     }
     report_missing_sample(given, &draft, &samples);
     if !draft.keeps_content {
@@ -98,45 +97,6 @@ fn report_missing_sample(project: &Path, draft: &Draft, samples: &[ObjectInFile]
              `kab init {} --sample FILE`",
             project.join(SAMPLES).display(),
             project.display()
-        );
-    }
-}
-
-fn describe_sample(sample: &Sample) {
-    let Sample { file, name, credentials, finalizers, .. } = sample;
-    match name {
-        Some(name) => anstream::eprintln!("the template is a copy of `{name}` in {file}"),
-        None => anstream::eprintln!("the template is a copy of the object in {file}"),
-    }
-    for field in credentials {
-        anstream::eprintln!(
-            "`{field}` looks like a credential, and the scenario has a copy of it; if the value is \
-             real, replace it before you share the file"
-        );
-    }
-    if !finalizers.is_empty() {
-        anstream::eprintln!(
-            "the template leaves out the sample's finalizers ({}), because objects cannot be deleted \
-             unless a controller removes them",
-            finalizers.join(", ")
-        );
-    }
-    match &sample.status_left_out {
-        Some(StatusLeftOut::OperatorWritesIt) => anstream::eprintln!(
-            "the template leaves out the sample's `status`, because the operator must write it"
-        ),
-        Some(StatusLeftOut::Mismatches(mismatches)) => anstream::eprintln!(
-            "the template leaves out the sample's `status`, because it does not match the CRD: {}",
-            mismatches.join("; ")
-        ),
-        None => {}
-    }
-    if !sample.left_out.is_empty() {
-        anstream::eprintln!("the template leaves out `{}`", sample.left_out.join("`, `"));
-    }
-    for field in &sample.replaced {
-        anstream::eprintln!(
-            "`{field}` has a placeholder instead of the sample's value, so that the objects differ"
         );
     }
 }
@@ -240,24 +200,28 @@ fn draft_scenario(
         file.file_stem().and_then(OsStr::to_str).filter(|name| is_scenario_name(name));
     let manifest = relative(manifest, file);
     let files = Files { crd: &manifest, roles: &manifests };
-    let with = |samples| {
-        draft(&source, text.clone(), name, scenario_name, files, operator.as_ref(), samples)
-            .map_err(|problems| rendered(&problems))
-    };
-    let draft = with(samples)?;
-    let Some(Sample { file, mismatches, .. }) =
-        draft.sample.as_ref().filter(|sample| !sample.mismatches.is_empty())
-    else {
-        return Ok(draft);
-    };
-    let problem = format!("the sample in {file} does not match the CRD: {}", mismatches.join("; "));
-    if args.sample.is_some() {
-        anyhow::bail!(
-            "{problem}; correct it, or omit `--sample` to get a template from the schema"
-        );
+    let mut samples = samples.to_vec();
+    loop {
+        let draft =
+            draft(&source, text.clone(), name, scenario_name, files, operator.as_ref(), &samples)
+                .map_err(|problems| rendered(&problems))?;
+        let Some(sample) = draft.sample.as_ref().filter(|sample| !sample.mismatches.is_empty())
+        else {
+            return Ok(draft);
+        };
+        let problem = sample_notes::mismatch(sample);
+        if args.sample.is_some() {
+            anyhow::bail!(
+                "{problem}; correct it, or omit `--sample` to get a template from the schema"
+            );
+        }
+        let instead = match sample.candidates {
+            1 => "makes the template from the schema",
+            _ => "takes the next largest sample",
+        };
+        anstream::eprintln!("{problem}; kab {instead} instead");
+        samples.remove(sample.index);
     }
-    anstream::eprintln!("{problem}; kab makes the template from the schema instead");
-    with(&[])
 }
 
 /// Without an operator, kab takes nothing else from `--manifests`.

@@ -25,6 +25,7 @@ mod requirements;
 pub mod resume;
 mod rounds;
 pub mod run;
+mod sample_notes;
 mod scenario_args;
 pub mod schema;
 pub mod start_container;

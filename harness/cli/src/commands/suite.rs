@@ -343,6 +343,9 @@ fn finish(
     let RenderedMatrix { matrix, html } =
         render_matrix(folder, record).or_exit(Exit::Environment)?;
     anstream::eprintln!();
+    if let Some(warning) = matrix.sample_warning() {
+        anstream::eprintln!("{warning}");
+    }
     // The results of a short suite are still on the screen.
     if is_verbose() || matrix.overview().is_empty() {
         anstream::eprint!("{}", terminal::problems(&matrix));

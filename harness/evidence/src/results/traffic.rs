@@ -33,6 +33,25 @@ pub struct SeedResults {
     /// Size of the first object in etcd, if it is of the scenario's own kind.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub object_bytes: Option<u64>,
+    /// How much of the user's sample the first object has, if the scenario knows the sample's size.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sample: Option<SampleCopy>,
+}
+
+/// The bytes of content, status, labels and annotations, as compact JSON.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SampleCopy {
+    /// In the user's sample.
+    pub original: u64,
+    /// In the object that the cluster has stored.
+    pub stored: u64,
+}
+
+impl SampleCopy {
+    /// Returns true if the stored object has less than 80 % of the sample's size.
+    pub const fn is_too_small(self) -> bool {
+        self.stored.saturating_mul(5) < self.original.saturating_mul(4)
+    }
 }
 
 /// Results of a `copy` step, which fills the database with copies of one stored object.

@@ -25,7 +25,7 @@ pub(super) fn markdown(matrix: &Matrix) -> String {
 fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     writeln!(out, "# kab, suite {}\n\n{}\n", escape(&matrix.suite), escape(&matrix.summary))?;
     writeln!(out, "Started {}. {}.\n", escape(&matrix.began), escape(&matrix.conditions))?;
-    for note in matrix.crd.iter().flat_map(|crd| &crd.notes) {
+    for note in matrix.notes() {
         writeln!(out, "{}\n", escape_prose(&prose(note)))?;
     }
     overview(out, matrix)?;

@@ -214,6 +214,17 @@ impl Matrix {
         }
     }
 
+    /// Warns if a run has tested much smaller objects than the user's sample.
+    pub fn sample_warning(&self) -> Option<&str> {
+        self.rows().find_map(|row| row.sample_warning.as_deref())
+    }
+
+    /// Returns what a reader must know before the results, the most important first.
+    fn notes(&self) -> Vec<&str> {
+        let of_crd = self.crd.iter().flat_map(|crd| &crd.notes).map(String::as_str);
+        self.sample_warning().into_iter().chain(of_crd).collect()
+    }
+
     /// Renders `matrix.json`.
     pub(crate) fn json(&self) -> Result<String, ReportError> {
         Ok(serde_json::to_string_pretty(self)? + "\n")

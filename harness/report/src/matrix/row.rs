@@ -115,6 +115,9 @@ pub struct Row {
     pub bias_warnings: Vec<String>,
     #[serde(skip)]
     pub saturation_warning: Option<&'static str>,
+    /// Set if its objects are much smaller than the user's sample.
+    #[serde(skip)]
+    pub(super) sample_warning: Option<String>,
 }
 
 /// Whether a run has completed.
@@ -163,6 +166,7 @@ impl Row {
             return Self { not_run: entry.not_run.clone(), ..row };
         };
         row.thresholds.clone_from(thresholds);
+        row.sample_warning = kab_verdict::sample::warning(record);
         let mut steps = record.cells.iter().flat_map(|cell| &cell.steps);
         let shape = steps.find_map(|step| step.results_of::<SeedResults>()?.shape);
         row.shape = shape.and_then(|shape| Shape::deserialize(shape).ok());

@@ -26,7 +26,7 @@ use kab_evidence::clock::Mono;
 use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::{CellRecord, Verdict};
 use kab_verdict::tone::Tone;
-use kab_verdict::{CellMeasurements, Evaluation, RunOutcome};
+use kab_verdict::{CellMeasurements, Evaluation, RunOutcome, sample};
 
 pub(crate) use claims::main_measurement;
 pub use claims::{Card, Detail, Grid, GridRow, Outcome};
@@ -195,8 +195,9 @@ impl Page {
             scenario: record.scenario.name.clone(),
             question: record.scenario.question.clone(),
             answer: answer(evaluation, &claims),
-            reservations: reproduce::without_sample(record)
+            reservations: sample::warning(record)
                 .into_iter()
+                .chain(reproduce::without_sample(record))
                 .chain(reproduce::changes(record))
                 .chain(caveats::uncounted_rejections(evaluation))
                 .chain(reservations)

@@ -213,9 +213,7 @@ impl<'a> Steps<'a> {
         let Self { cluster, system, workload, recorder, stop, .. } = *self;
         let name = step.name.as_str();
         match &step.verb {
-            Verb::Seed(spec) => {
-                boxed(seed::run(name, spec, cluster, system, workload, recorder, stop))
-            }
+            Verb::Seed(spec) => boxed(seed::run(name, spec, self)),
             Verb::Subscribe(spec) => boxed(subscribe::run(name, spec, self)),
             Verb::Load(spec) => {
                 boxed(load::run(name, spec, cluster, system, workload, recorder, stop))

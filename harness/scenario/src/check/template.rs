@@ -31,11 +31,14 @@ const PROBABLY_REJECTED: &str =
 pub fn problems(root: &Node, spec: &Spec) -> Vec<Problem> {
     let Some(entity) = &spec.entity else { return Vec::new() };
     let Some(schema) = entity.schema() else { return Vec::new() };
-    let validator = jsonschema::options().with_draft(Draft::Draft4).build(schema);
+    let rounds = 0..rounds(&entity.template);
+    let objects =
+        Vec::from_iter(rounds.map(|round| object(entity, schema, &Sampler::new(spec, round))));
+    let relevant = relevant_schema(schema, &Vec::from_iter(&objects));
+    let validator = jsonschema::options().with_draft(Draft::Draft4).build(&relevant);
     let (mut reported, mut problems) = (BTreeSet::new(), Vec::new());
     let mut rules = Rules::default();
-    for round in 0..rounds(&entity.template) {
-        let object = object(entity, schema, &Sampler::new(spec, round));
+    for object in objects {
         let mut dropped = Vec::new();
         pruned_fields(&object, schema, "", &mut dropped);
         let dropped = dropped.into_iter().filter_map(|(path, known)| {
@@ -66,6 +69,36 @@ pub fn problems(root: &Node, spec: &Spec) -> Vec<Problem> {
         problems.extend(new.map(|(_, problem)| problem));
     }
     problems
+}
+
+/// Returns true if `schema`, which is a part of a CRD, is valid and accepts all `values`.
+pub fn accepts(schema: &Value, values: &[Value]) -> bool {
+    let validator = jsonschema::options().with_draft(Draft::Draft4).build(schema);
+    validator.is_ok_and(|validator| values.iter().all(|value| validator.is_valid(value)))
+}
+
+/// Returns `schema` without the fields that none of `values` has. Compiling all of a large CRD takes seconds.
+pub(crate) fn relevant_schema(schema: &Value, values: &[&Value]) -> Value {
+    let Some(keywords) = schema.as_object() else { return schema.clone() };
+    let mut relevant = Map::new();
+    for (keyword, rule) in keywords {
+        let rule = match (keyword.as_str(), rule) {
+            ("properties", Value::Object(fields)) => {
+                let used = fields.iter().filter_map(|(name, field)| {
+                    let below = Vec::from_iter(values.iter().filter_map(|value| value.get(name)));
+                    (!below.is_empty()).then(|| (name.clone(), relevant_schema(field, &below)))
+                });
+                used.collect()
+            }
+            ("items", _) => {
+                let items = values.iter().filter_map(|value| value.as_array()).flatten();
+                relevant_schema(rule, &Vec::from_iter(items))
+            }
+            _ => rule.clone(),
+        };
+        relevant.insert(keyword.clone(), rule);
+    }
+    relevant.into()
 }
 
 /// Maps `path` in an object to its node in the template. Generated values map to their nearest
@@ -117,7 +150,7 @@ fn violations<'a>(
 }
 
 /// `message` without the middle of a long value.
-fn shortened(message: &str) -> String {
+pub(crate) fn shortened(message: &str) -> String {
     let characters: Vec<char> = message.chars().collect();
     if characters.len() <= 200 {
         return message.to_owned();

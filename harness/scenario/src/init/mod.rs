@@ -2,6 +2,7 @@
 //! operator.
 
 mod bounds;
+mod mismatch;
 mod pattern;
 mod repair;
 mod sample;
@@ -23,7 +24,8 @@ use crate::parse::kustomize;
 use crate::parse::objects::{ObjectInFile, objects, sources};
 use crate::parse::tree::{Data, Node};
 pub use bounds::{ObjectAtBound, objects_at_bounds};
-pub use sample::{Sample, StatusLeftOut};
+use sample::Copied;
+pub use sample::Sample;
 use template::Template;
 
 /// A generated scenario.
@@ -65,7 +67,7 @@ pub struct Files<'a> {
 }
 
 /// Generates a scenario for the CRD in `text`, which was read from `file`. `name` selects one of
-/// several CRDs. `scenario_name` defaults to the CRD's plural. If `samples` has an object of the CRD, it becomes the template.
+/// several CRDs. `scenario_name` defaults to the CRD's plural. The largest object of the CRD in `samples` becomes the template.
 ///
 /// # Errors
 /// If the file has no CRD that a current API server accepts, or several and no `name`.
@@ -90,19 +92,23 @@ pub fn draft(
     if !problems.is_empty() {
         return Err(into_problems(problems, &place));
     }
-    let sample = sample::choose(&mut entity, samples);
+    let copied = sample::copy_largest(&mut entity, samples);
     let empty = json!({});
     let schema = entity.schema().unwrap_or(&empty);
-    let Template { mut object, text_size, real_text_size, unknown, broken_rules } = match sample {
-        Some(sample) => template::from_sample(schema, &sample.object),
-        None => template::generate(schema),
+    let (sample, template, status) = match copied {
+        Some(Copied { sample, template, status }) => (Some(sample), template, status),
+        None => (None, template::generate(schema), None),
     };
-    let (sample, status) =
-        sample.map(|found| Sample::new(found, schema, &object, operator.is_some())).unzip();
-    let status = status.flatten();
+    let Template { mut object, text_size, real_text_size, unknown, broken_rules } = template;
     let keeps_content = status.is_some() || keeps_content(schema);
     let mut writes_status = false;
     let mut templates = match status {
+        // In the template, it would make each object look reconciled.
+        Some(status) if operator.is_some() => format!(
+            "{}    status: # for `--crd`; here, the operator writes it\n{}",
+            indented(&object),
+            indented(&status)
+        ),
         Some(status) if entity.has_status_subresource() => {
             // Each new object has the default already.
             writes_status = status != schema["properties"]["status"]["default"];
@@ -126,6 +132,10 @@ pub fn draft(
     if let Some(sample) = &sample {
         let file = Path::new(&sample.file).file_name().unwrap_or_default();
         templates += &format!("    sample: {}\n", json!(file.to_string_lossy()));
+        templates += &format!(
+            "    sampleSize: {}B # kab warns if its objects are much smaller\n",
+            sample.size
+        );
     }
     let mut roles = files.roles.to_vec();
     if has_roles(&source) {
@@ -138,7 +148,13 @@ pub fn draft(
     let name = scenario_name.unwrap_or(&outline.plural).to_owned();
     let mut choice = if several { format!("\n    name: {}", outline.kind) } else { String::new() };
     choice.extend(entity.version.iter().map(|version| format!("\n    version: {version}")));
-    if conversion::has_url(&definition) || operator.is_some_and(|own| !own.manifests.is_empty()) {
+    let needs_webhook =
+        entity.version.is_some() && entity.manifest["spec"]["conversion"]["strategy"] == "Webhook";
+    if needs_webhook && operator.is_none() {
+        choice += "\n    skipConversion: true # stores the sample's version, because no webhook runs here";
+    } else if conversion::has_url(&definition)
+        || operator.is_some_and(|own| !own.manifests.is_empty())
+    {
         choice += "\n    skipConversionUrl: true # a conversion webhook with a `url` may be that of production";
     }
     let (summary, question) = match operator {

@@ -1,13 +1,12 @@
 //! Selects the user's object that becomes the template, and finds what the user should know about
 //! that copy.
 
-use jsonschema::Draft;
-use jsonschema::error::ValidationErrorKind;
 use kab_terms::credentials::is_credential_name;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::template::escape;
-use crate::check::template::{add_defaults, pruned_fields};
+use super::mismatch;
+use super::template::{self, Template, escape};
+use crate::model::content::{LAST_APPLIED, content_size};
 use crate::model::{Entity, Outline};
 use crate::parse::objects::ObjectInFile;
 
@@ -17,73 +16,97 @@ pub struct Sample {
     pub file: String,
     /// Its `metadata.name`, if it has one.
     pub name: Option<String>,
-    /// Each way in which it does not match the CRD's schema, with the field.
+    /// Its place among all objects that kab was given.
+    pub index: usize,
+    /// The number of objects of the CRD among them, of which this is the largest.
+    pub candidates: usize,
+    /// The bytes of its content, status, labels and annotations, including what the scenario lacks.
+    pub size: u64,
+    /// Each value outside of the status that the CRD rejects, with its field.
     pub mismatches: Vec<String>,
+    /// The fields that the scenario lacks because the CRD does not define them.
+    pub unknown: Vec<String>,
+    /// Each value of the status that the scenario lacks because the CRD rejects it, with its field.
+    pub invalid_status: Vec<String>,
     /// Copied fields that look like credentials.
     pub credentials: Vec<String>,
+    /// Such fields in the copy of the object that `kubectl apply` has put into an annotation.
+    pub applied_credentials: Vec<String>,
     /// Its finalizers, which a template cannot have.
     pub finalizers: Vec<String>,
-    /// Why the scenario lacks its status.
-    pub status_left_out: Option<StatusLeftOut>,
+    pub has_status: bool,
     /// The other fields that the scenario lacks.
     pub left_out: Vec<String>,
     /// The fields that have a placeholder instead of their value.
     pub replaced: Vec<String>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum StatusLeftOut {
-    /// A copy would make each object look reconciled.
-    OperatorWritesIt,
-    Mismatches(Vec<String>),
+/// A sample, and what a scenario keeps of it.
+pub(super) struct Copied {
+    pub sample: Sample,
+    pub template: Template,
+    /// The template of its status, if it has one.
+    pub status: Option<Value>,
 }
 
 /// kab sets the first three for each object, and [`Sample`] has fields for the others.
 const NOT_LISTED: [&str; 5] =
     ["apiVersion", "kind", "metadata.name", "metadata.finalizers", "status"];
 
+/// Copies the largest object of the entity's CRD, whose version the entity then uses. Returns `None` if there is none.
+pub(super) fn copy_largest(entity: &mut Entity, objects: &[ObjectInFile]) -> Option<Copied> {
+    let outline = entity.outline();
+    let versions = entity.manifest["spec"]["versions"].as_array()?;
+    let served = objects.iter().enumerate().filter_map(|(index, found)| {
+        let (group, version) = found.object["apiVersion"].as_str()?.split_once('/')?;
+        let is_served =
+            versions.iter().any(|known| known["name"] == version && known["served"] == true);
+        let is_of_crd = found.object["kind"] == outline.kind.as_str() && group == outline.group;
+        (is_of_crd && is_served).then(|| (index, content_size(&found.object), version))
+    });
+    let served: Vec<_> = served.collect();
+    // Of equal ones, the first of the stored version needs no conversion.
+    let &(index, size, version) = served
+        .iter()
+        .min_by_key(|(_, size, version)| (std::cmp::Reverse(*size), *version != outline.version))?;
+    entity.version = (version != outline.version).then(|| version.to_owned());
+    let sample = Sample { index, candidates: served.len(), size, ..Sample::default() };
+    Some(sample.copy(&objects[index], entity.schema().unwrap_or(&Value::Null)))
+}
+
 impl Sample {
-    /// Describes `found`, from which `template` was made. Also returns the template of its status, if the scenario can
-    /// keep that.
-    pub(super) fn new(
-        found: &ObjectInFile,
-        schema: &Value,
-        template: &Value,
-        has_operator: bool,
-    ) -> (Self, Option<Value>) {
+    /// Makes the templates, and records how they differ from `found`.
+    fn copy(mut self, found: &ObjectInFile, schema: &Value) -> Copied {
         let metadata = &found.object["metadata"];
         let finalizers = metadata["finalizers"].as_array().into_iter().flatten();
-        let mut sample = Self {
-            file: found.file.clone(),
-            name: metadata["name"].as_str().map(str::to_owned),
-            finalizers: finalizers.filter_map(Value::as_str).map(str::to_owned).collect(),
-            ..Self::default()
-        };
-        let mut copy = template.clone();
-        let mut without_status = found.object.clone();
-        let status =
-            without_status.as_object_mut().and_then(|fields| fields.shift_remove("status"));
-        if let Some(mut status) = status.filter(|status| !is_empty(status)) {
-            let mismatches = mismatches(&found.object, schema);
-            if has_operator {
-                sample.status_left_out = Some(StatusLeftOut::OperatorWritesIt);
-            } else if mismatches.is_empty() {
-                escape(&mut status);
-                copy["status"] = status;
-            } else {
-                sample.status_left_out = Some(StatusLeftOut::Mismatches(mismatches));
-            }
+        self.file.clone_from(&found.file);
+        self.name = metadata["name"].as_str().map(str::to_owned);
+        self.finalizers = finalizers.filter_map(Value::as_str).map(str::to_owned).collect();
+
+        let mut object = found.object.clone();
+        self.unknown = mismatch::remove_unknown(&mut object, schema);
+        self.invalid_status = mismatch::remove_invalid_status(&mut object, schema);
+        self.mismatches = mismatch::rejected(&object, schema);
+        let template = template::from_sample(schema, &object);
+        let mut copy = template.object.clone();
+        if !is_empty(&object["status"]) {
+            copy["status"] = object["status"].clone();
+            escape(&mut copy["status"]);
         }
         let status = copy.get("status").cloned();
-        if status.is_none() {
-            sample.mismatches = mismatches(&without_status, schema);
-        }
-        find_credentials(&copy, "", &mut sample.credentials);
-        let template = copy.as_object().cloned().unwrap_or_default();
-        let mut written = Outline { template, ..Outline::default() }.example("{name}", "{text}");
+        self.has_status = status.is_some();
+
+        find_credentials(&copy, "", &mut self.credentials);
+        let applied = metadata["annotations"][LAST_APPLIED].as_str().unwrap_or_default();
+        let applied = serde_json::from_str(applied).unwrap_or_default();
+        find_credentials(&applied, "", &mut self.applied_credentials);
+
+        let fields = copy.as_object().cloned().unwrap_or_default();
+        let mut written =
+            Outline { template: fields, ..Outline::default() }.example("{name}", "{text}");
         written["metadata"]["name"] = metadata["name"].clone();
-        sample.compare(&found.object, Some(&written), "");
-        (sample, status)
+        self.compare(&object, Some(&written), "");
+        Copied { sample: self, template, status }
     }
 
     /// Records each field at or below `path` that the scenario does not write as the `original` has it.
@@ -113,69 +136,6 @@ fn child(path: &str, name: &str) -> String {
 
 fn is_empty(value: &Value) -> bool {
     value.is_null() || value.as_object().is_some_and(serde_json::Map::is_empty)
-}
-
-/// Returns a sample of the entity's stored version, or else of another, which the entity then uses.
-pub(super) fn choose<'a>(
-    entity: &mut Entity,
-    samples: &'a [ObjectInFile],
-) -> Option<&'a ObjectInFile> {
-    let outline = entity.outline();
-    let versions = entity.manifest["spec"]["versions"].as_array()?;
-    let of_kind = samples.iter().filter(|sample| sample.object["kind"] == outline.kind.as_str());
-    let served = of_kind.filter_map(|sample| {
-        let (group, version) = sample.object["apiVersion"].as_str()?.split_once('/')?;
-        let is_served =
-            versions.iter().any(|known| known["name"] == version && known["served"] == true);
-        (group == outline.group && is_served).then_some((sample, version))
-    });
-    let (sample, version) = served.min_by_key(|(_, version)| *version != outline.version)?;
-    entity.version = (version != outline.version).then(|| version.to_owned());
-    Some(sample)
-}
-
-/// Returns what `kab run` would reject in a template made from `sample`.
-fn mismatches(sample: &Value, schema: &Value) -> Vec<String> {
-    let mut object = sample.clone();
-    remove_nulls(&mut object);
-    if let Some(fields) = object.as_object_mut() {
-        fields.entry("metadata").or_insert_with(|| json!({}));
-    }
-    add_defaults(&mut object, schema);
-    let field = |pointer: &str| pointer.trim_start_matches('/').replace('/', ".");
-    let mut pruned = Vec::new();
-    pruned_fields(&object, schema, "", &mut pruned);
-    let mut found: Vec<_> = pruned
-        .iter()
-        .map(|(pointer, _)| format!("the CRD does not define `{}`", field(pointer)))
-        .collect();
-    let Ok(validator) = jsonschema::options().with_draft(Draft::Draft4).build(schema) else {
-        return found;
-    };
-    for error in validator.iter_errors(&object) {
-        // Go's regular expressions and formats differ slightly from this validator's.
-        if matches!(
-            error.kind(),
-            ValidationErrorKind::Pattern { .. } | ValidationErrorKind::Format { .. }
-        ) {
-            continue;
-        }
-        let at = field(&error.instance_path().to_string());
-        found.push(if at.is_empty() { error.to_string() } else { format!("`{at}`: {error}") });
-    }
-    found
-}
-
-/// Removes empty fields, as an API server does before it validates.
-fn remove_nulls(value: &mut Value) {
-    match value {
-        Value::Array(items) => items.iter_mut().for_each(remove_nulls),
-        Value::Object(fields) => {
-            fields.retain(|_, field| !field.is_null());
-            fields.values_mut().for_each(remove_nulls);
-        }
-        _ => {}
-    }
 }
 
 /// Collects the paths below `path` whose name suggests a credential. That includes the `value` of

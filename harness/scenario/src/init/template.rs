@@ -6,6 +6,7 @@ use super::bounds::limits;
 use super::repair::{repair, words};
 use super::values::{example, fits};
 use crate::condition::rules::rules_of;
+use crate::model::content::copied_metadata;
 use crate::model::placeholder::{Piece, escaped, pieces};
 
 /// Names of free-text fields, which can hold the payload.
@@ -13,10 +14,6 @@ const TEXT_FIELDS: [&str; 6] = ["description", "message", "note", "text", "comme
 
 /// The fields of an object that kab or the operator write.
 pub const NOT_CONTENT: [&str; 4] = ["apiVersion", "kind", "metadata", "status"];
-
-/// kubectl and kab write these annotations for one particular object.
-const OWN_ANNOTATIONS: [&str; 2] =
-    ["kubectl.kubernetes.io/last-applied-configuration", "kab.dev/op"];
 
 /// The size of `{text}` in bytes, unless the CRD has a lower limit, or it replaces a longer text.
 const DEFAULT_TEXT_SIZE: u64 = 1_000;
@@ -98,12 +95,9 @@ fn range(schema: &Value) -> Option<String> {
 /// Copies the content, labels and annotations of `sample`.
 pub fn from_sample(schema: &Value, sample: &Value) -> Template {
     let mut object = content(sample);
-    for key in ["labels", "annotations"] {
-        let mut entries = sample["metadata"][key].as_object().cloned().unwrap_or_default();
-        entries.retain(|name, _| !OWN_ANNOTATIONS.contains(&name.as_str()));
-        if !entries.is_empty() {
-            object["metadata"][key] = entries.into();
-        }
+    let metadata = copied_metadata(sample);
+    if !metadata.is_empty() {
+        object["metadata"] = metadata.into();
     }
     escape(&mut object);
     // Objects must not share a child, as they would with a constant `deploymentName`.

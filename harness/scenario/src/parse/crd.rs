@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
 use crate::diagnostic::suggest::{nearest, quoted};
+use crate::model::content::LAST_APPLIED;
 use crate::parse::objects::{TEMPLATE_START, objects, unrendered};
 use crate::parse::tree::{Data, Node};
 

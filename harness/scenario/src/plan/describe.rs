@@ -91,7 +91,7 @@ impl Plan {
         let width =
             self.cells.iter().take(MAX_CELLS_SHOWN).map(|cell| cell.id.len()).max().unwrap_or(0);
         for cell in self.cells.iter().take(MAX_CELLS_SHOWN) {
-            let cost = Cost::of(&cell.spec.steps);
+            let cost = Cost::of(&cell.spec);
             let summary = if recorded.is_some() { volume(cost) } else { cost.summary() };
             writeln!(out, "  {:width$}  {summary}", cell.id)?;
         }

@@ -186,7 +186,7 @@ impl Plan {
 
     /// Estimates the total cost of all cells.
     pub fn cost(&self) -> Cost {
-        let once: Cost = self.cells.iter().map(|cell| Cost::of(&cell.spec.steps)).sum();
+        let once: Cost = self.cells.iter().map(|cell| Cost::of(&cell.spec)).sum();
         std::iter::repeat_n(once, self.searched_values()).sum()
     }
 

@@ -14,6 +14,7 @@ pub(crate) mod exits;
 mod loss;
 pub(crate) mod resumed;
 mod run_length;
+pub mod sample;
 pub(crate) mod saturation;
 pub(crate) mod speed;
 pub mod unfinished;

@@ -224,6 +224,7 @@ fn measure_step(
             failing_for: outcome::failing_for(traces.clone()),
             classes: outcome::classes(joined, traces.clone()),
             media: step.and_then(|step| step.results_of::<LoadResults>()?.media),
+            sample: step.and_then(|step| step.results_of::<SeedResults>()?.sample),
             object_bytes: step.and_then(|step| step.results_of::<SeedResults>()?.object_bytes),
             rate: outcome::rate(traces.clone(), step).filter(|_| scheduled),
             response,

@@ -10,7 +10,7 @@ use kab_evidence::capacity::CapacityRecord;
 use kab_evidence::kinds::StepVerb;
 use kab_evidence::measure::Measure;
 use kab_evidence::record::{CellRecord, Pressure};
-use kab_evidence::results::Media;
+use kab_evidence::results::{Media, SampleCopy};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -197,6 +197,10 @@ pub struct StepMeasurements {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(transform = Measure::Bytes, transform = Measure::Lower)]
     pub object_bytes: Option<u64>,
+    /// How much of the user's sample that object has.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Hidden)]
+    pub sample: Option<SampleCopy>,
     /// Deletes and their notifications; only for steps that delete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deletes: Option<Deletes>,

@@ -11,6 +11,7 @@ use kab_evidence::id::OpId;
 use kab_evidence::oplog::OpKind;
 use kab_load::dialect::{OpInput, RequestBuffer};
 use kab_load::{Dialect, Work, share};
+use kab_scenario::model::content::content_size;
 use kab_scenario::model::{Resource, Seed};
 use kube::Client;
 use serde_json::Value;
@@ -49,7 +50,20 @@ impl Objects<'_> {
             return self.copy_first().await.map(Some);
         }
         let Some(etcd) = self.cluster.etcd() else { return Ok(None) };
-        Ok(Original::read(&self.path(0), etcd).await.ok().map(|first| first.value))
+        Ok(Original::read(&first, etcd).await.ok().map(|first| first.value))
+    }
+
+    /// Returns the [`content_size`] of the first object. If etcd does not have it as JSON, kab asks the API server.
+    pub async fn content_size(&self, in_etcd: Option<&[u8]>) -> Result<u64, StepError> {
+        if let Some(Ok(object)) = in_etcd.map(serde_json::from_slice) {
+            return Ok(content_size(&object));
+        }
+        let request = HttpRequest::new("GET", &self.path(0)).accept_json();
+        let response = send(&self.client().await?, &request, DEADLINE).await?;
+        match (response.status, serde_json::from_slice(&response.body)) {
+            (Some(200), Ok(object)) => Ok(content_size(&object)),
+            _ => Err(StepError::NoBody { path: request.path, why: response.excerpt }),
+        }
     }
 
     async fn write_statuses(&self, count: u64) -> Result<(), StepError> {

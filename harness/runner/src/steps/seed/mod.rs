@@ -6,7 +6,7 @@ mod shares;
 
 use std::num::NonZeroU32;
 
-use kab_evidence::results::SeedResults;
+use kab_evidence::results::{SampleCopy, SeedResults};
 use kab_evidence::tenant;
 use kab_load::{SeedSpec, seed};
 use kab_scenario::describe::counted;
@@ -18,26 +18,16 @@ pub use bulk::BulkError;
 
 use super::target::{other_resource, seed_work, seeded_via, via_name};
 use super::test_object::TestObject;
-use super::{StepError, tenants};
-use crate::cluster::Cluster;
-use crate::recorder::CellRecorder;
-use crate::stop::Stop;
+use super::{StepError, Steps, tenants};
+use crate::load::job::todo_resource;
 use crate::sync::locked;
-use crate::system::System;
-use crate::workload::{Workload, Write};
+use crate::workload::Write;
 
 /// Time limit for each create.
 const DEADLINE: std::time::Duration = std::time::Duration::from_secs(30);
 
-pub async fn run(
-    name: &str,
-    step: &Seed,
-    cluster: &Cluster<'_>,
-    system: &System,
-    workload: &Workload,
-    recorder: &CellRecorder<'_>,
-    stop: &Stop,
-) -> Result<SeedResults, StepError> {
+pub async fn run(name: &str, step: &Seed, steps: &Steps<'_>) -> Result<SeedResults, StepError> {
+    let Steps { planned, cluster, system, workload, recorder, stop, .. } = *steps;
     if step.resource.is_entity() && locked(&system.operator).is_some() {
         // After a restart, the operator's webhooks need time. The seed reports a lasting failure.
         let object = TestObject::new("kab-seed", name, &step.payload, system, workload).await?;
@@ -55,9 +45,15 @@ pub async fn run(
     let summary = seed(&spec, &recorder.oplog, stop.wait()).await?;
     let mut created = summary.outcomes.ok;
     let mut first = None;
+    let mut sample = None;
     if step.resource.is_entity() && system.entity.is_some() {
         let objects = entity::Objects { name, step, work: &spec.work, cluster, system, workload };
         if let Some(stored) = stop.interrupt(objects.complete(created)).await.transpose()? {
+            let entity = planned.spec.entity.as_ref();
+            if let Some(original) = entity.and_then(|entity| entity.expected_size(step)) {
+                let stored = objects.content_size(stored.as_deref()).await?;
+                sample = Some(SampleCopy { original, stored });
+            }
             first = stored;
             created = step.count;
         }
@@ -78,6 +74,9 @@ pub async fn run(
             .transpose()?;
     }
     recorder.notice(&format!("{} created", counted(created, "object")));
+    if let Some(copy) = sample.filter(|copy| copy.is_too_small()) {
+        recorder.warn(format!("in step {name}, {}", kab_verdict::sample::shortfall(copy)));
+    }
     // The cost model covers only Kubernetes.
     let is_in_etcd = system.read().await.database().is_none();
     let shape = match &first {
@@ -99,5 +98,6 @@ pub async fn run(
         objects: step.bulk.then_some(created),
         shape: shape.map(|shape| json!(shape)),
         object_bytes: first.map(|stored| stored.len() as u64),
+        sample,
     })
 }

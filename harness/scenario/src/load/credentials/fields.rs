@@ -4,6 +4,7 @@
 use kab_terms::credentials::{REDACTED, is_credential_name, is_reference};
 
 use crate::diagnostic::source::Place;
+use crate::model::content::LAST_APPLIED;
 use crate::parse::tree::{Data, Node};
 
 /// The keys below which users write what kab only passes on.
@@ -39,9 +40,6 @@ const PROSE: [&str; 12] = [
     "label",
 ];
 const EXPRESSIONS: [&str; 5] = ["needs", "confirmed", "refuted", "reconciled", "when"];
-
-/// The annotation in which kubectl repeats the whole object.
-const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Role {

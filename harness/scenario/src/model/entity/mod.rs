@@ -4,6 +4,7 @@
 //! An entity consists of a CRD and a template for its objects. The system `bare` is a control plane
 //! with only this CRD installed.
 
+pub mod content;
 mod counter;
 pub mod placeholder;
 mod reconciled;
@@ -43,7 +44,7 @@ pub struct Entity {
     #[schemars(with = "String")]
     pub version: Option<String>,
     /// Removes each conversion webhook that has a `url`, from this CRD and from those of the operator. In a
-    /// CRD from a cluster, it can be the one of production [default: false].
+    /// CRD from a cluster, it can be the one of production. `version` then becomes the stored one [default: false].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub skip_conversion_url: bool,
     /// Removes any conversion webhook from this CRD, and makes `version` the stored one. `--crd` sets it
@@ -69,6 +70,11 @@ pub struct Entity {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub sample: Option<String>,
+    /// Size of the sample's content, status, labels and annotations, as compact JSON. If the objects of a `seed` step have
+    /// less than 80 % of it, no claim about a size, a time or memory passes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Bytes")]
+    pub sample_size: Option<Bytes>,
     /// Roles and bindings for an `access` step with `entityRoles`, or files and folders with them. kab ignores all
     /// other objects in these files.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

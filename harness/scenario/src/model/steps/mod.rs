@@ -410,11 +410,13 @@ fn exactly_one_verb(schema: &mut schemars::Schema) {
 }
 
 impl Cost {
-    /// Estimates the cost of `steps`. A parallel group lasts until its last step ends.
-    pub fn of(steps: &[Step]) -> Self {
+    /// Estimates the cost of the steps of `spec`. A parallel group lasts until its last step ends.
+    pub fn of(spec: &crate::model::Spec) -> Self {
+        let steps = &spec.steps;
         let group = |group: &[Step]| {
             let add_parallel = |all: Self, step: &Step| {
-                let one = Self::of_step(step);
+                let templates = spec.entity.as_ref().map(|entity| entity.cost_of_templates(step));
+                let one = Self::of_step(step) + templates.unwrap_or_default();
                 let later = match step.start {
                     Start::Next => Duration::ZERO,
                     Start::Parallel(after) => after.duration(),

@@ -64,6 +64,13 @@ pub struct Seed {
     pub namespaces: Option<u32>,
 }
 
+impl Seed {
+    /// Estimates how much longer the step takes if its objects have further `bytes` in all.
+    pub(crate) fn time_for(bytes: u64) -> Duration {
+        Duration::from_secs_f64(bytes as f64 / BULK_BYTES_RATE)
+    }
+}
+
 impl Action for Seed {
     const SUPPORT: Support = Support::EVERYWHERE;
     const NONZERO: NonZeroRules = &[("/payload/size/lognormal/median", HELP_ZERO_SIZE)];

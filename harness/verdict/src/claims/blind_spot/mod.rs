@@ -8,6 +8,7 @@ mod gap;
 mod loads;
 mod requests;
 mod results;
+mod small_objects;
 mod watches;
 
 use std::borrow::Cow;
@@ -80,7 +81,8 @@ impl BlindSpot {
             return Vec::new();
         };
         let reading = &Reading { prefix: &path[..=step.len()], name, value, paths };
-        let mut spots = watches::of(step, cell, reading);
+        let mut spots = Vec::from_iter(small_objects::of(cell, reading));
+        spots.extend(watches::of(step, cell, reading));
         if let Some(load) = cell.step(step) {
             spots.extend(loads::of(load, reading));
         } else if let Some(sent) = cell.attempts.iter().find(|requests| requests.step == step) {

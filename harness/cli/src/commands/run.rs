@@ -16,6 +16,10 @@ use crate::exit::{Exit, Failure, OrExit};
 
 pub fn run(args: &Run) -> Result<Exit, Failure> {
     let mut args = args.clone();
+    if let Some(file) = args.operator.as_ref().or(args.crd.as_ref()) {
+        // A large CRD takes seconds.
+        anstream::eprintln!("reading {file}");
+    }
     if let Some(file) = &args.operator {
         // `--set` can replace the command.
         let runs_its_command =

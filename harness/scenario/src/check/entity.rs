@@ -182,7 +182,7 @@ fn manifest(manifest: &Node, wanted: Option<&Node>, has_operator: bool) -> Vec<P
 /// With the subresource, the API server ignores the status in a write of the object.
 fn ignored_status(entity: &Node) -> Vec<Problem> {
     let has_subresource = || {
-        serde_json::from_value::<Entity>(entity.to_json())
+        serde_json::from_value::<Entity>(entity.to_shallow_json())
             .is_ok_and(|entity| entity.has_status_subresource())
     };
     let ignored = |part| {

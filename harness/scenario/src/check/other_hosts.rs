@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::parse::tree::Node;
 
 pub fn warnings(root: &Node) -> BTreeSet<String> {
-    let mut spec = root.get("spec").map(Node::to_json).unwrap_or_default();
+    let mut spec = root.get("spec").map(Node::to_shallow_json).unwrap_or_default();
     // The user's own objects can have fields of the same names.
     if let Some(entity) = spec.get_mut("entity") {
         *entity = entity["manifest"].take();

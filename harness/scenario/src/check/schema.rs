@@ -28,7 +28,7 @@ pub enum Document {
 
 /// Returns all schema violations in `root`.
 pub fn problems(root: &Node, document: Document) -> Vec<Problem> {
-    let json = root.to_json();
+    let json = root.to_shallow_json();
     let Some(validator) = validator(document) else { return Vec::new() };
     validator
         .iter_errors(&json)

@@ -4,6 +4,7 @@
 //! leaves to its default.
 
 use std::ops::Range;
+use std::sync::{Mutex, PoisonError};
 
 use serde_json::Value;
 
@@ -12,10 +13,27 @@ use crate::diagnostic::source::{Place, Source};
 use crate::diagnostic::suggest::{quoted, suggestion};
 use crate::model::schema::{resolved, schema};
 use crate::parse::tree::{Data, Key, Node};
-use crate::parse::{renamed, yaml};
+use crate::parse::{crd, renamed, yaml};
 
 /// Parses a `--set` argument, `PATH=VALUE`.
 pub fn parse(argument: &str) -> Result<(Path, Node), Vec<Problem>> {
+    /// The argument of `--crd` has a whole CRD, and each scenario of a suite needs it several times.
+    static LAST_ENTITY: Mutex<Option<(Path, Node)>> = Mutex::new(None);
+    if !argument.starts_with("entity=") {
+        return parse_anew(argument);
+    }
+    let mut last = LAST_ENTITY.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some((path, entity)) = &*last
+        && entity.place.source().text() == argument
+    {
+        return Ok((path.clone(), entity.clone()));
+    }
+    let (path, mut entity) = parse_anew(argument)?;
+    entity.get_mut("manifest").into_iter().for_each(crd::share_schemas);
+    Ok(last.insert((path, entity)).clone())
+}
+
+fn parse_anew(argument: &str) -> Result<(Path, Node), Vec<Problem>> {
     let source = Source::new("--set", argument);
     let Some(equals) = argument.find('=') else {
         let whole = Place::new(&source, 0..argument.len());
@@ -90,6 +108,7 @@ impl Path {
 
 fn remove(node: &mut Node, path: &[Key]) -> bool {
     let Some((part, rest)) = path.split_first() else { return true };
+    node.unshare();
     let index = match node.is_list() {
         true => item(node, "", part).ok().map(|(index, _)| index),
         false => node.entries().iter().position(|(key, _)| key.name == part.name),
@@ -130,6 +149,7 @@ fn descend(
         *node = value;
         return Ok(());
     };
+    node.unshare();
     let schema = resolved(schema);
     let free = is_unconstrained(schema);
     if let Some(items) = schema.get("items").or((free && node.is_list()).then_some(schema)) {

@@ -18,7 +18,7 @@ use crate::expand::axis::{self, AxisSearch, ResolvedAxis, display_value};
 use crate::expand::{files, moved, normalize, parameters, references, removed};
 use crate::model::{Remedy, Scenario, System};
 use crate::parse::tree::Node;
-use crate::parse::{built_in, catalogue, read, renamed, yaml};
+use crate::parse::{built_in, catalogue, crd, read, renamed, yaml};
 
 /// Limit for the values of all axes together, because each value is validated separately.
 const MAX_AXIS_VALUES: usize = 1_000;
@@ -173,6 +173,7 @@ fn load_with(
         let help = format!("run it with `kab run suite:{name}`");
         return Err(Problem::new(place, "this is a suite, not a scenario").help(help).into());
     }
+    root.at_mut("/spec/entity/manifest").into_iter().for_each(crd::share_schemas);
     let mut text = text;
     let file_problems = files::embed(&mut root, &mut text, path.as_deref(), sets).into_iter();
     let (unread, mut warnings): (Vec<_>, Vec<_>) = file_problems.partition(Problem::is_error);

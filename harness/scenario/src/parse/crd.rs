@@ -145,7 +145,13 @@ pub fn clean(definition: &mut Node) {
     metadata.retain(|(key, _)| ["name", "labels", "annotations"].contains(&key.name.as_str()));
     let annotations = metadata.iter_mut().find(|(key, _)| key.name == "annotations");
     if let Some((_, Node { data: Data::Map(annotations), .. })) = annotations {
-        annotations
-            .retain(|(key, _)| key.name != "kubectl.kubernetes.io/last-applied-configuration");
+        annotations.retain(|(key, _)| key.name != LAST_APPLIED);
+    }
+}
+
+/// Shares the schemas of `definition`. They can have megabytes, and the checks copy a scenario many times.
+pub fn share_schemas(definition: &mut Node) {
+    if let Some(Node { data: Data::List(versions), .. }) = definition.at_mut("/spec/versions") {
+        versions.iter_mut().filter_map(|version| version.get_mut("schema")).for_each(Node::share);
     }
 }

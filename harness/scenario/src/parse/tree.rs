@@ -1,6 +1,8 @@
 //! The syntax tree of a YAML document: like JSON, but each key and value has a source location for
 //! error messages.
 
+use std::sync::Arc;
+
 use serde_json::{Map, Number, Value};
 
 use crate::diagnostic::problem::Problem;
@@ -24,6 +26,8 @@ pub enum Data {
     List(Vec<Node>),
     /// A mapping, in the order written. Keys are unique.
     Map(Vec<(Key, Node)>),
+    /// A mapping that no check looks into, and that all copies of the tree share. See [`Node::share`].
+    Shared(Arc<Value>),
 }
 
 /// A key of a mapping.
@@ -49,6 +53,20 @@ impl Node {
             }
         };
         Self { place: place.clone(), data }
+    }
+
+    /// Drops the locations inside a mapping, so that copies of the tree need not copy it.
+    pub fn share(&mut self) {
+        if matches!(self.data, Data::Map(_)) {
+            self.data = Data::Shared(Arc::new(self.to_json()));
+        }
+    }
+
+    /// Undoes [`Self::share`], before a change.
+    pub fn unshare(&mut self) {
+        if let Data::Shared(value) = &self.data {
+            *self = Self::from_json(value, &self.place);
+        }
     }
 
     /// Returns the value of `key` in a mapping.
@@ -121,6 +139,20 @@ impl Node {
                 let entries = entries.iter().map(|(k, node)| (k.name.clone(), node.to_json()));
                 Value::Object(entries.collect::<Map<_, _>>())
             }
+            Data::Shared(value) => Value::clone(value),
+        }
+    }
+
+    /// Like [`Self::to_json`], with empty mappings in place of the shared ones.
+    pub fn to_shallow_json(&self) -> Value {
+        match &self.data {
+            Data::List(items) => items.iter().map(Self::to_shallow_json).collect(),
+            Data::Map(entries) => entries
+                .iter()
+                .map(|(key, node)| (key.name.clone(), node.to_shallow_json()))
+                .collect(),
+            Data::Shared(_) => Map::new().into(),
+            _ => self.to_json(),
         }
     }
 
@@ -132,7 +164,7 @@ impl Node {
             Data::Number(_) => "a number",
             Data::String(_) => "a text",
             Data::List(_) => "a list",
-            Data::Map(_) => "a mapping",
+            Data::Map(_) | Data::Shared(_) => "a mapping",
         }
     }
 

@@ -13,7 +13,7 @@ use crate::diagnostic::source::{Place, Source};
 use crate::expand::parameters;
 use crate::model::is_role_or_binding;
 use crate::parse::built_in;
-use crate::parse::crd::{choose, clean, definitions, definitions_in_folder};
+use crate::parse::crd::{choose, clean, definitions, definitions_in_folder, share_schemas};
 use crate::parse::objects::{NO_SUBFOLDERS, objects, sources};
 use crate::parse::read::read_manifests;
 use crate::parse::tree::Node;
@@ -231,6 +231,7 @@ fn definition(root: &Node, slot: &Node, found: Vec<Node>) -> Result<Node, Vec<Pr
     let mut node =
         choose(found, name, &slot.place, "entity.name").map_err(|problem| vec![problem])?;
     clean(&mut node);
+    share_schemas(&mut node);
     Ok(node)
 }
 

@@ -24,6 +24,7 @@ pub mod suite;
 #[cfg(test)]
 mod testing;
 
+pub use check::template::accepts;
 pub use diagnostic::problem::{self, Problem, Problems, Style};
 pub use diagnostic::source;
 pub use expand::axis;

@@ -2,6 +2,7 @@
 //! except for new fields.
 
 mod dependents;
+mod enums;
 
 use std::sync::LazyLock;
 
@@ -112,10 +113,20 @@ impl Node<'_> {
     }
 
     fn compare(&mut self) {
-        let (old, new) = (self.old, self.new);
-        if old == new {
+        if self.old == self.new {
             return;
         }
+        if let Some(old) = enums::with_constraints_met(self.old, self.new) {
+            let path = self.path.clone();
+            let mut node =
+                Node { old: &old, new: self.new, path, parent: self.parent, changes: self.changes };
+            return node.compare_keywords();
+        }
+        self.compare_keywords();
+    }
+
+    fn compare_keywords(&mut self) {
+        let (old, new) = (self.old, self.new);
         if !accepts_type(new, old) {
             return self.add(Difference::Type { from: type_name(old), to: type_name(new) });
         }

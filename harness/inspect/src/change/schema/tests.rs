@@ -76,6 +76,26 @@ fn changes_that_reject_and_lose_nothing_are_harmless() {
     }
 }
 
+#[test]
+fn a_new_constraint_is_harmful_only_if_a_value_of_the_old_enum_breaks_it() {
+    let (words, numbers) = ("type: string, enum: [red, green]", "type: integer, enum: [2, 6]");
+    for (old, new, is_harmless) in [
+        (words, "type: string, pattern: '^[a-z]+$', minLength: 3, maxLength: 5", true),
+        (words, "type: string, pattern: '^r'", false),
+        (words, "type: string, pattern: '^[a-z]+$', maxLength: 4", false),
+        (words, "type: string, pattern: '^[a-z]+$', enum: [red]", false),
+        (numbers, "type: integer, minimum: 2, maximum: 6, multipleOf: 2", true),
+        (numbers, "type: integer, maximum: 6, exclusiveMaximum: true", false),
+    ] {
+        let found = changes(old, new);
+        assert_eq!(
+            found.iter().all(|(_, harm)| *harm == Harm::None),
+            is_harmless,
+            "{new}: {found:?}"
+        );
+    }
+}
+
 /// Each pair looks like a wider range.
 #[test]
 fn a_limit_that_the_api_server_cannot_use_as_written_is_undecided() {

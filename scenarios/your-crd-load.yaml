@@ -11,7 +11,7 @@ spec:
     merge patch. The API server has two cores, and kab writes the first objects directly into etcd.
   mitigation: >-
     Write less often, keep the objects smaller, and let each watcher select only the objects that it needs. List in pages, or read
-    from the cache of an informer.
+    from the cache of an informer. If the memory is short, keep fewer objects, or give the API server more.
   headline: { what: CPU time of the servers for each write, value: burst.cost.cpuPerOp, better: lower }
   picture:
     shows: Clients change your objects for 20 s, while all watchers receive each change.
@@ -22,6 +22,9 @@ spec:
       - { label: Median response time, value: write.response.p50 }
       - { label: Longest response time, value: write.response.max }
       - { label: Longest time until a watcher had a change, value: write.watched.lag.max }
+      - { label: Peak memory of the API server, value: server.memory.peak }
+      - { label: Its share of the limit, value: double(server.memory.peak) / double(server.memory.limit), unit: share, harm: above 0.6667 }
+      - { label: Writes of the burst, value: burst }
       - { label: CPU time of one write, value: burst.cost.cpuPerOp }
       - { label: "One LIST of all objects, the median of three", value: list.response.p50 }
   tier: quick
@@ -75,17 +78,27 @@ spec:
         objective. With fewer than 100 writes, the slowest one counts.
 
     - id: memory-suffices
-      statement: The API server stays below its memory limit.
-      otherwise: Even without a crash, the API server runs out of memory.
+      statement: The API server uses at most two thirds of its memory.
+      otherwise: Even without a crash, the API server needs too much memory.
+      causes:
+        - { when: server.memory.kills > 0, statement: "Even without a crash, the API server runs out of memory and is killed." }
+        - when: server.memory.kills == 0
+          statement: The API server is not killed, but it uses more than two thirds of its memory, which leaves too thin a margin.
       problem: refuted
-      confirmed: server.memory.kills == 0
-      refuted: server.memory.kills > 0
+      confirmed: server.memory.kills == 0 && double(server.memory.peak) <= 2.0 / 3.0 * double(server.memory.limit)
+      refuted: server.memory.kills > 0 || double(server.memory.peak) > 2.0 / 3.0 * double(server.memory.limit)
+      threshold: >-
+        Two thirds, as in the calculator. This test is short, and a real server also keeps old versions and other
+        applications in its memory.
       shows: { what: peak memory, value: server.memory.peak }
 
     - id: a-list-is-possible
       statement: One LIST of all objects takes at most 30 s.
       otherwise: One LIST of all objects fails, or takes more than 30 s.
       problem: refuted
+      needs:
+        # A slow LIST counts only if other programs left the CPU cores to the run.
+        - host.backgroundCores < 0.3 || server.memory.kills > 0 || list.ops.ok == 3 && list.response.max <= duration("30s")
       confirmed: list.ops.ok == 3 && list.response.max <= duration("30s")
       refuted: list.ops.ok < 3 || list.response.max > duration("30s")
       threshold: Kubernetes' own objective for a LIST (kubernetes/community, sig-scalability/slos/api_call_latency.md).

@@ -7,7 +7,7 @@ metadata:
 spec:
   question: >-
     Your watchers each watch all objects. Then the only API server crashes, and each watcher must get all objects again with one LIST.
-    Does the server stay below its memory limit, and are all watchers current within three minutes? kab repeats this with streamed
+    Does the server stay within two thirds of its memory, and are all watchers current within three minutes? kab repeats this with streamed
     lists, and with a priority level. The server has two cores, and starts again within 2 s of each kill.
   mitigation: >-
     Use the remedies that have a tick in the picture. kab's Helm chart installs the priority level, and client-go streams its lists since
@@ -26,7 +26,7 @@ spec:
   picture:
     shows: The only API server crashes once. Then each watcher gets all objects again.
     note: >-
-      A cross means that the server was killed, or that some watchers were not current after three minutes.
+      A cross means that the server was killed or used over two thirds of its memory, or that some watchers were not current after three minutes.
       The memory at rest is that of the first seconds. It grows with writes, and when the server compares its cache with etcd.
       A killed server starts again within 2 s here, but a kubelet would wait up to five minutes.
     setups:
@@ -90,16 +90,38 @@ spec:
     - { name: afterCrash, request: { <<: *renewals, repeat: 400, whileOthersRun: true } }
     - { name: crash, parallel: true, after: 2s, fault: { kill: kube-apiserver } }
     - { name: current, parallel: true, after: 4s, wait: { until: current, atMost: 3m } }
+    # Without watchers, only this step lasts until the server has loaded the objects into its cache. It selects none of them.
+    - name: served
+      parallel: true
+      after: 4s
+      request:
+        as: admin
+        path: /apis/{entity:group}/{entity:version}/{entity:plural}?resourceVersion=0&fieldSelector=metadata.name%3Dnone
+        until: { status: 200, atMost: 3m }
 
   claims:
     - id: it-recovers
-      statement: After a crash, the API server stays below its memory limit, and all watchers recover.
-      otherwise: The API server runs out of memory, or the watchers do not recover from a crash within three minutes.
+      statement: After a crash, the API server uses at most two thirds of its memory, and all watchers recover.
+      otherwise: The API server or its watchers do not recover from a crash within three minutes.
+      causes:
+        - { when: server.memory.kills > 0, statement: The API server runs out of memory and is killed. }
+        - when: current.missing + served.gaveUp == 0
+          statement: The API server recovers from a crash, but it uses more than two thirds of its memory, which leaves too thin a margin.
       problem: refuted
-      # A slow recovery counts only if other programs left the CPU cores to the run.
-      needs: [host.backgroundCores < 0.3 || server.memory.kills > 0 || current.missing == 0]
-      confirmed: server.memory.kills == 0 && current.missing == 0 && listen.relists >= listen.watchers
-      refuted: server.memory.kills > 0 || current.missing > 0
+      needs:
+        # A slow recovery counts only if other programs left the CPU cores to the run.
+        - >-
+          host.backgroundCores < 0.3 || current.missing + served.gaveUp == 0 || server.memory.kills > 0
+          || double(server.memory.peak) > 2.0 / 3.0 * double(server.memory.limit)
+      confirmed: >-
+        server.memory.kills == 0 && double(server.memory.peak) <= 2.0 / 3.0 * double(server.memory.limit)
+        && current.missing + served.gaveUp == 0 && listen.relists >= listen.watchers
+      refuted: >-
+        server.memory.kills > 0 || double(server.memory.peak) > 2.0 / 3.0 * double(server.memory.limit)
+        || current.missing + served.gaveUp > 0
+      threshold: >-
+        Two thirds, as in the calculator. This test is short, and a real server also keeps old versions and other
+        applications in its memory.
       shows: { what: watchers that are not current at the end, value: current.missing }
 
     - id: the-watchers-watch

@@ -73,6 +73,7 @@ fn attempt(second: u64, status: u16) -> AttemptRecord {
         method: "PUT".into(),
         path: "/lease".into(),
         intended: None,
+        is_awaited: None,
         sent: at(second * SECOND),
         done: at(second * SECOND + SECOND / 4),
         status: Some(status),
@@ -188,6 +189,27 @@ fn a_table_says_what_each_step_did_and_whether_that_is_the_harm() {
         Some(("three", Tone::Neutral)),
     ];
     assert_eq!((cells.collect::<Vec<_>>(), table.columns.len()), (expected.to_vec(), 1));
+}
+
+#[test]
+fn requests_that_did_not_end_as_awaited_keep_their_cross_but_get_no_tick() {
+    let rows = "{ label: a, value: renew, harm: works }, { label: b, value: renew, harm: fails }, \
+        { label: c, value: renew.response.max, harm: above 1 }";
+    let picture = format!("  picture: {{ shows: s, steps: [{rows}] }}");
+    let mut evaluation = rendered_with(&picture, false, Outcome::Ok, 200).0.evaluation;
+    let cells = |evaluation: &_| {
+        let picture = Picture::of(evaluation).unwrap();
+        let cells = picture.table().unwrap().rows.iter().map(|row| row.cells[0].as_ref().unwrap());
+        Vec::from_iter(cells.map(|cell| format!("{}{} {}", cell.sign(), cell.text, cell.detail)))
+    };
+    assert_eq!(cells(&evaluation), ["✗ all 3 work 200", "✓ all 3 work 200", "✓ 250 ms "]);
+    evaluation.cells[0].attempts[0].gave_up = 1;
+    assert_eq!(
+        cells(&evaluation)[..2],
+        ["✗ all 3 work 200, kab gave up waiting", "kab gave up waiting 200"]
+    );
+    evaluation.cells[0].attempts[0].outcomes = [("denied".to_owned(), 3)].into();
+    assert_eq!(cells(&evaluation)[2], "✗ none of 3 succeeded ");
 }
 
 #[test]

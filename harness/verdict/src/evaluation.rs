@@ -11,7 +11,7 @@ use kab_evidence::record::{
 };
 use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES, REMEDY};
 use kab_scenario::model::picture::Picture;
-use kab_scenario::model::{Claim, Curve, Scenario, Spec, remedy_of};
+use kab_scenario::model::{Claim, Curve, Scenario, Spec, Step, remedy_of};
 use kab_scenario::{Plan, load_stored};
 
 use crate::claims::caveats::{caveats, merge_closed_loop_notes};
@@ -93,6 +93,7 @@ pub fn evaluate(folder: &RunFolder) -> Result<Evaluation, FolderError> {
             let evaluation = evaluate_with(
                 folder,
                 &loaded.scenario.spec.claims,
+                &loaded.scenario.spec.steps,
                 scenario_problem,
                 plan.as_ref(),
             )?;
@@ -102,7 +103,7 @@ pub fn evaluate(folder: &RunFolder) -> Result<Evaluation, FolderError> {
             let problem = format!(
                 "kab cannot evaluate the claims, because it cannot read scenario.yaml: {why}"
             );
-            evaluate_with(folder, &[], Some(problem), None)
+            evaluate_with(folder, &[], &[], Some(problem), None)
         }
     }
 }
@@ -118,6 +119,9 @@ pub fn reevaluate(StoredRun { evaluation: mut stored, plan }: StoredRun) -> Eval
     merge_closed_loop_notes(&stored.record, &mut stored.notes);
     let Some(mut plan) = plan else { return stored };
     tone::apply_problem_defaults(&mut plan.scenario.spec);
+    for requests in stored.cells.iter_mut().flat_map(|cell| &mut cell.attempts) {
+        requests.infer_until(&plan.scenario.spec.steps);
+    }
     let finished = finished(&stored.record, Some(&plan));
     // Only a cell without other problems can have a stored verdict that is decided.
     let state = |(cell, is_finished): (&CellRecord, bool)| {
@@ -172,12 +176,13 @@ fn expect_remedies(record: &mut RunRecord, spec: &Spec) {
 /// # Errors
 /// If the run record cannot be read.
 pub fn evaluate_claims(folder: &RunFolder, claims: &[Claim]) -> Result<Evaluation, FolderError> {
-    evaluate_with(folder, claims, None, None)
+    evaluate_with(folder, claims, &[], None, None)
 }
 
 fn evaluate_with(
     folder: &RunFolder,
     claims: &[Claim],
+    steps: &[Step],
     scenario_problem: Option<String>,
     plan: Option<&Plan>,
 ) -> Result<Evaluation, FolderError> {
@@ -210,6 +215,7 @@ fn evaluate_with(
             measured.clear_written_bytes();
         }
         measured.steps.iter_mut().for_each(StepMeasurements::mark_deadline);
+        measured.attempts.iter_mut().for_each(|requests| requests.infer_until(steps));
         measured.died = died(&record, index, &events);
         record.cells[index].validity = Validity::default();
         let crashes = crashes(&record, index, &events);

@@ -30,7 +30,7 @@ pub use evaluation::{Evaluation, RunOutcome, StoredRun, evaluate, evaluate_claim
 pub use findings::{experiment, extent, results, risk, threshold, tone};
 pub use measure::measurements::{self, CellMeasurements, StepMeasurements};
 pub use measure::operations::{delivery, kinds, outcome, timeline, waterfall};
-pub use measure::query::{expression, number, path, ratio};
+pub use measure::query::{errors, expression, number, path, ratio};
 pub use measure::search::objective;
 pub use measure::{history, marks, server, watch};
 pub use values::value::{self, Nanos, Value};

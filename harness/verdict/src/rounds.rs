@@ -7,7 +7,7 @@
 //! | timelines, events and other details | one typical round |
 
 use kab_evidence::record::{
-    CellRecord, RoundOutcome, RunRecord, RunState, Tally, Verdict, VerdictRecord,
+    CellRecord, RoundOutcome, RunRecord, RunState, StepErrors, Tally, Verdict, VerdictRecord,
 };
 use kab_scenario::model::{Scenario, Spec};
 
@@ -136,7 +136,14 @@ fn worst(
     } else {
         format!("Round {number} has not finished.")
     };
+    let errors = found.iter().zip(1..).flat_map(|(verdict, number)| {
+        let errors = verdict.iter().flat_map(|verdict| &verdict.errors);
+        errors.map(move |errors| StepErrors { round: Some(number), ..errors.clone() })
+    });
+    // A pass needs all rounds, so the errors of each belong to it.
+    let is_pass = worst.verdict != Verdict::Inconclusive && tone(worst, spec) != Tone::Bad;
     VerdictRecord {
+        errors: if is_pass { errors.collect() } else { Vec::new() },
         reason: format!("{introduction} {}", worst.reason),
         summary: worst.summary.as_ref().map(|summary| format!("{introduction} {summary}")),
         rounds,
@@ -163,6 +170,8 @@ fn counterpart(verdict: &VerdictRecord, round: Option<&Evaluation>) -> Option<Ve
         verdict: Verdict::Inconclusive,
         reason: "It has no result for this setup.".to_owned(),
         summary: None,
+        cause: None,
+        errors: Vec::new(),
         on_saturated_machine: None,
         before_controls: None,
         shows_loss: false,

@@ -8,6 +8,7 @@ use kab_evidence::record::Verdict::{self, Confirmed, Inconclusive};
 use kab_evidence::results::{AccessResults, AuditResults, SqlResults};
 use kab_scenario::model::Claim;
 use kab_verdict::claim::evaluate_claim;
+use kab_verdict::expression::{Expression, Truth};
 use kab_verdict::objective::{Objective, ProbeOutcome};
 use kab_verdict::path::Paths;
 use kab_verdict::{CellMeasurements, Value};
@@ -36,7 +37,7 @@ fn case(
     gap: &[&str],
     bounds: &'static [&'static str],
 ) -> Case {
-    let mut others = Vec::new();
+    let mut others = sums(&cell);
     for (path, value) in Paths::of(&cell).iter() {
         let Some(Value::Count(count)) = value else { continue };
         // Most counts are far from any gap, and would crowd out the others.
@@ -50,6 +51,39 @@ fn case(
         }
     }
     Case { cell, condition, bounds, others }
+}
+
+/// The counts that add up to a total, whatever has happened.
+const PARTITIONS: [(&[&str], &str); 6] = [
+    (&["write.ops.ok", "write.ops.failed", "write.ops.indeterminate"], "write.ops.sent"),
+    (
+        &["write.ops.ok", "write.ops.failed", "write.ops.indeterminate", "write.ops.missed"],
+        "write.ops.scheduled",
+    ),
+    (&["write.classes['http-201']", "write.classes.deadline"], "write.ops.sent"),
+    (&["write.classes['http-201']", "write.classes['http-400']"], "write.ops.sent"),
+    (
+        &["last.outcomes.applied", "last.outcomes.denied", "last.outcomes.indeterminate"],
+        "last.attempts",
+    ),
+    (&["last.denied", "last.allowed", "last.undecided"], "last.requests"),
+];
+
+/// Returns each way to write the sums that are true in `cell`.
+fn sums(cell: &CellMeasurements) -> Vec<String> {
+    let mut sums = Vec::new();
+    for (parts, total) in PARTITIONS {
+        for operator in ["==", ">=", "<="] {
+            sums.push(format!("{} {operator} {total}", parts.join(" + ")));
+            for part in parts {
+                let others = Vec::from_iter(parts.iter().copied().filter(|other| other != part));
+                sums.push(format!("{part} {operator} {total} - {}", others.join(" - ")));
+            }
+        }
+    }
+    let paths = Paths::of(cell);
+    sums.retain(|sum| Expression::compile(sum).unwrap().evaluate(&paths) == Truth::True);
+    sums
 }
 
 fn requests(last: serde_json::Value) -> CellMeasurements {
@@ -148,6 +182,18 @@ proptest! {
         prop_assert_eq!(case.verdict(in_confirmed, in_needs), Inconclusive, "{} with {:?}", case.condition, added);
         prop_assert_ne!(case.passes_as_probe(&added), Some(true), "{} with {:?}", case.condition, added);
     }
+}
+
+#[test]
+fn no_sum_is_a_bound() {
+    let mut tried = 0;
+    for case in CASES.iter() {
+        for sum in sums(&case.cell) {
+            assert_eq!(case.verdict(&[&sum], &[]), Inconclusive, "{} with {sum}", case.condition);
+            tried += 1;
+        }
+    }
+    assert!(tried > 100, "{tried}");
 }
 
 #[test]

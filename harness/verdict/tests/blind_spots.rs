@@ -10,6 +10,7 @@ use kab_evidence::watch::StreamEnd;
 use kab_scenario::model::Claim;
 use kab_verdict::CellMeasurements;
 use kab_verdict::claim::evaluate_claim;
+use kab_verdict::number::Number;
 
 use crate::streams::{Ask, End, Event, Run};
 use crate::support::*;
@@ -167,5 +168,49 @@ fn a_few_unmatched_events_withdraw_the_maximum_but_not_the_median() {
             evaluate_claim(&claim(&good, &format!("!({good})")), &cell, &[]).verdict
         });
         assert_eq!(found, expected, "{foreign}");
+    }
+}
+
+#[test]
+fn a_pass_counts_the_errors_of_its_steps_whatever_its_conditions_allow() {
+    let run = writes(&[
+        (5, PLAIN, Outcome::Ok),
+        (12, PLAIN, Outcome::Failed),
+        (3, PLAIN, Outcome::Indeterminate),
+    ]);
+    for good in ["write.ops.ok > 0", "write.ops.failed + write.ops.indeterminate < 100"] {
+        let [errors] = &judged(&run, good).errors[..] else { panic!("{good}") };
+        assert_eq!(
+            (errors.step.as_str(), errors.requests, errors.failed, errors.unknown),
+            ("write", 20, 12, 3)
+        );
+    }
+    assert!(judged(&run, "listen.subscribers == 1").errors.is_empty());
+    assert!(judged(&Synthetic::flawless(20), "write.ops.ok > 0").errors.is_empty());
+}
+
+#[test]
+fn requests_that_all_failed_have_no_time() {
+    let time = |successes| {
+        let run = writes(&[(successes, PLAIN, Outcome::Ok), (3, PLAIN, Outcome::Failed)]);
+        Number::at("write.response.p50", &measured(&run)).unwrap()
+    };
+    assert_eq!((time(0).value, time(0).text.as_str()), (None, "none of 3 succeeded"));
+    assert!(time(1).value.is_some());
+}
+
+#[test]
+fn objects_with_less_than_four_fifths_of_the_sample_withdraw_passes_about_times_but_no_problems() {
+    let with = |stored| {
+        let sample = Some(SampleCopy { original: 1_000, stored });
+        with_step("seed", SeedResults { sample, ..SeedResults::default() })
+    };
+    for (stored, good, expected) in [
+        (800, "write.response.max < duration('1h')", Confirmed),
+        (799, "write.response.max < duration('1h')", Inconclusive),
+        (799, "write.response.max < duration('1ns')", Refuted),
+        (799, "write.ops.failed == 0", Confirmed),
+    ] {
+        assert_eq!(judged(&with(stored), good).verdict, expected, "{stored}: {good}");
     }
 }

@@ -11,6 +11,7 @@ mod change;
 mod compare;
 mod intervals;
 mod kinds;
+mod margin;
 mod measure;
 mod resumed;
 mod rounds;

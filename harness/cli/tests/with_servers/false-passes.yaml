@@ -83,7 +83,9 @@ spec:
     - { name: settle, wait: { until: delivered, atMost: 1m } }
     - { name: first, request: { path: *lamps-path, select: /items/3/metadata/name } }
     - { name: lose, request: { as: admin, method: DELETE, path: "/apis/test.example.com/v1/namespaces/{namespace}/lamps/{first}" } }
-    - { name: rest, wait: { until: has(object.spec), of: more, atMost: 500ms } }
+    - { name: rest, wait: { until: has(object.spec), of: more, atMost: 1m } }
+    - { name: never, request: { path: *desk, until: { status: 404, atMost: 300ms } } }
+    - { name: gone, request: { path: "/apis/test.example.com/v1/namespaces/{namespace}/lamps/{first}", until: { status: 404, atMost: 1m } } }
 
     - { name: calm, audit: { user: "system:anonymous", since: fill } }
     - { name: during, audit: { user: "system:anonymous", for: 3s } }
@@ -91,6 +93,13 @@ spec:
     - { name: thaw, parallel: true, after: 1s, fault: { resume: apiserver } }
     - { name: across, audit: { user: "system:anonymous", since: fill } }
     - { name: afterwards, audit: { user: "system:anonymous", since: thaw } }
+
+    - { name: three, seed: { count: 3 } }
+    - { name: remove, apply: { delete: true, manifests: [{ apiVersion: test.example.com/v1, kind: Lamp, metadata: { name: three-1-0 } }] } }
+    - { name: two, wait: { until: has(object.spec), of: three, atMost: 1m } }
+    - { name: wipe, etcd: deleteObjects }
+    - { name: wiped, request: { path: *desk, until: { status: 404, atMost: 1m } } }
+    - { name: lost, wait: { until: has(object.spec), of: three, atMost: 500ms } }
   claims:
     - { id: confirmed-named-leaks, statement: It holds., problem: refuted, confirmed: 'named.leaks == 5 && named.untried == 0', refuted: '!(named.leaks == 5 && named.untried == 0)' }
     - { id: confirmed-untouched, statement: It holds., problem: refuted, confirmed: 'spare.number == 1.0', refuted: '!(spare.number == 1.0)' }
@@ -107,7 +116,9 @@ spec:
     - { id: confirmed-events, statement: It holds., problem: refuted, confirmed: 'statuses.watched.received == 12 && thin.watched.received == 12 && settle.missing == 0', refuted: '!(statuses.watched.received == 12 && thin.watched.received == 12 && settle.missing == 0)' }
     - { id: confirmed-own-delay, statement: It holds., problem: refuted, confirmed: 'statuses.watched.lag.max < duration("1h")', refuted: '!(statuses.watched.lag.max < duration("1h"))' }
     - { id: inconclusive-other-delay, statement: It holds., problem: refuted, confirmed: 'watch.lag.max < duration("1h")', refuted: '!(watch.lag.max < duration("1h"))' }
-    - { id: confirmed-vanished, statement: It holds., problem: refuted, confirmed: 'thinned.missing == 0 && rest.missing == 1', refuted: '!(thinned.missing == 0 && rest.missing == 1)' }
+    - { id: confirmed-vanished, statement: It holds., problem: refuted, confirmed: 'thinned.missing == 0 && rest.missing + two.missing == 0 && lost.missing == 2', refuted: '!(thinned.missing == 0 && rest.missing + two.missing == 0 && lost.missing == 2)' }
+    - { id: inconclusive-gave-up, statement: It holds., problem: refuted, confirmed: 'never.response.max < duration("1h")', refuted: '!(never.response.max < duration("1h"))' }
+    - { id: confirmed-awaited, statement: It holds., problem: refuted, confirmed: 'never.gaveUp == 1 && gone.gaveUp == 0', refuted: '!(never.gaveUp == 1 && gone.gaveUp == 0)' }
     - { id: confirmed-quiet, statement: It holds., problem: refuted, confirmed: 'calm.requests == 0 && afterwards.requests == 0', refuted: '!(calm.requests == 0 && afterwards.requests == 0)' }
     - { id: inconclusive-fault-during, statement: It holds., problem: refuted, confirmed: 'during.requests == 0', refuted: '!(during.requests == 0)' }
     - { id: inconclusive-fault-since, statement: It holds., problem: refuted, confirmed: 'across.requests == 0', refuted: '!(across.requests == 0)' }

@@ -127,6 +127,9 @@ pub struct AttemptRecord {
     pub sent: Mono,
     /// When the response was read, or the request failed.
     pub done: Mono,
+    /// With `until`: whether the last response was the awaited one. If not, kab gave up after `atMost`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub is_awaited: Option<bool>,
     /// The HTTP status, if a complete response arrived.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<u16>,
@@ -187,6 +190,7 @@ mod tests {
             method: "POST".into(),
             path: "/api/todo".into(),
             intended: None,
+            is_awaited: None,
             sent: Mono::from_nanos(1),
             done: Mono::from_nanos(2),
             status: Some(409),

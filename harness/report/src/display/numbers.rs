@@ -5,11 +5,21 @@ use kab_evidence::record::Tally;
 use kab_verdict::Nanos;
 use kab_verdict::distribution::Summary;
 use kab_verdict::number::{Number, Unit, without_total};
+use kab_verdict::outcome::Latency;
 use kab_verdict::ratio::{Bound, Ratio};
 use kab_verdict::value::{bytes, grouped, significant};
 
 /// How an absent value is written.
 pub const NO_DATA: &str = "no data";
+
+/// Stands for the time of requests that have all failed.
+pub const NO_SUCCESS: &str = "no success";
+
+/// Returns true if `latency` has only the times of errors. Of a deadline, it still shows that the server needs longer.
+pub fn has_only_errors(latency: &Latency) -> bool {
+    let is_deadline = latency.all.max.is_some_and(|max| latency.all.beyond_deadline(max).is_some());
+    latency.all.count > 0 && latency.ok.count == 0 && !is_deadline
+}
 
 pub fn or_no_data<T: ToString>(value: Option<T>) -> String {
     value.map_or_else(|| NO_DATA.to_owned(), |value| value.to_string())

@@ -304,7 +304,8 @@ fn title(risk: &Risk, lead: &SystemFinding) -> Prose {
         None => {
             let title = risk.title.as_ref().filter(|title| !title.contains(RATIO));
             let title = title.unwrap_or(&risk.statement);
-            labels::sentence(title, risk.otherwise.as_deref(), lead.tone, lead.verdict)
+            let otherwise = lead.otherwise.as_deref().or(risk.otherwise.as_deref());
+            labels::sentence(title, otherwise, lead.tone, lead.verdict)
         }
     };
     prose(&title)

@@ -117,6 +117,9 @@ impl Brief {
         lines.extend(limits.map(|outcome| {
             format!("  {}", coloured(outcome.status, &plain_text(&outcome.sentence)))
         }));
+        let errors = ordered::unique(page.claims.iter().flat_map(Card::errors));
+        let not_shown = errors.into_iter().filter(|errors| !page.reservations.contains(errors));
+        lines.extend(not_shown.map(|errors| plain_text(errors)));
         Some(Self { status: found.status, title: plain_text(&found.title), lines })
     }
 
@@ -230,6 +233,7 @@ fn claim(card: &Card, lines: &mut Vec<String>) {
         let status = coloured(status, &format!("{check}{}", outcome.verdict));
         lines.push(format!("{status}: {sentence}{cells}"));
         lines.extend(outcome.reasons.iter().map(|reason| format!("  {}", plain_text(reason))));
+        lines.extend(outcome.errors.iter().map(|errors| format!("  {}", plain_text(errors))));
     }
     lines.extend(card.extent.iter().map(|line| format!("  {}.", sanitize(line))));
     lines

@@ -5,9 +5,10 @@ use kab_scenario::model::Claim;
 use kab_verdict::axes::{Axes, amount, axes, longest, plain, sentence, spaced};
 use kab_verdict::extent::extent;
 use kab_verdict::number::Number;
-use kab_verdict::tone::{Tone, truth};
+use kab_verdict::tone::{Tone, opposite, truth};
 use kab_verdict::{CellMeasurements, Evaluation};
 
+use super::step_errors;
 use crate::display::labels::{self, Status, cell_name};
 use crate::display::numbers::with_extremes;
 use crate::display::prose::{Prose, code, prose};
@@ -45,9 +46,15 @@ impl Card {
         self.outcomes.iter().all(|outcome| outcome.status.words == "passed")
     }
 
-    /// Returns true if a verdict is inconclusive or unexpected, or depends on an axis.
+    /// Returns the errors beside its passes.
+    pub fn errors(&self) -> impl Iterator<Item = &Prose> {
+        self.outcomes.iter().flat_map(|outcome| &outcome.errors)
+    }
+
+    /// Returns true if a verdict is inconclusive or unexpected, depends on an axis, or passes despite errors.
     pub fn needs_attention(&self) -> bool {
         self.outcomes.iter().any(Outcome::is_undecided)
+            || self.errors().next().is_some()
             || !self.surprises.is_empty()
             || !self.extent.is_empty()
     }
@@ -65,6 +72,8 @@ pub struct Outcome {
     pub cells: String,
     /// The values that decided it: once if they are the same in all its cells, or else for each cell.
     pub reasons: Vec<Prose>,
+    /// For a pass, the requests that went wrong in the steps that the claim reads.
+    pub errors: Vec<Prose>,
 }
 
 impl Outcome {
@@ -124,10 +133,10 @@ fn card(evaluation: &Evaluation, claim: &Claim) -> Option<Card> {
                     .unless_varying(verdict.varies()),
             },
             sentence: match claim.control {
-                true => truth(&claim.statement, claim.otherwise.as_deref(), verdict.verdict),
+                true => truth(&claim.statement, opposite(claim, verdict), verdict.verdict),
                 false => labels::sentence(
                     &claim.statement,
-                    claim.otherwise.as_deref(),
+                    opposite(claim, verdict),
                     Tone::of(claim, verdict.verdict),
                     verdict.verdict,
                 ),
@@ -169,7 +178,8 @@ fn card(evaluation: &Evaluation, claim: &Claim) -> Option<Card> {
         outcomes: Vec::new(),
     };
     all.sort_by_key(|entry| entry.status.tone);
-    (!all.is_empty()).then(|| Card { outcomes: outcomes(&all), ..card })
+    let has_several_cells = evaluation.record.cells.len() > 1;
+    (!all.is_empty()).then(|| Card { outcomes: outcomes(&all, has_several_cells), ..card })
 }
 
 /// The table of remedies shows the scenario's first claim and, where they have a number, the first claim about the
@@ -218,7 +228,7 @@ fn detail(entry: &CellVerdict<'_>) -> Detail {
 }
 
 /// Groups the cells that have the same result.
-fn outcomes(all: &[CellVerdict<'_>]) -> Vec<Outcome> {
+fn outcomes(all: &[CellVerdict<'_>], has_several_cells: bool) -> Vec<Outcome> {
     let groups =
         ordered::group(all.iter().map(|entry| ((&entry.sentence, entry.verdict.varies()), entry)));
     let of_system =
@@ -232,7 +242,13 @@ fn outcomes(all: &[CellVerdict<'_>]) -> Vec<Outcome> {
             let reason = entry.verdict.short_reason().to_owned();
             prose(&if same_reason { reason } else { format!("{}: {reason}", name(entry)) })
         });
+        let passes = group.iter().filter(|entry| !entry.status.is_undecided());
+        let errors = passes.flat_map(|entry| {
+            let setup = if has_several_cells { name(entry) } else { String::new() };
+            entry.verdict.errors.iter().map(move |errors| (errors, setup.clone()))
+        });
         Outcome {
+            errors: step_errors::sentences(errors).iter().map(|text| prose(text)).collect(),
             status: group[0].status,
             verdict: labels::with_tally(group[0].status.words, group[0].verdict.varies()),
             sentence: prose(&group[0].sentence),

@@ -17,6 +17,7 @@ mod reproduce;
 mod rounds;
 mod search;
 mod servers;
+mod step_errors;
 mod step_results;
 mod systems;
 mod watch;
@@ -49,8 +50,7 @@ use crate::display::{labels, thresholds};
 use crate::finding::{Finding, caveats, outcome};
 use crate::needs::NeedResult;
 use crate::picture::Picture;
-use crate::plot;
-use crate::register;
+use crate::{plot, register};
 
 /// The file of a timeline or a curve that leads the report.
 pub(crate) const PICTURE_FILE: &str = "finding.svg";
@@ -191,6 +191,8 @@ impl Page {
             true => outcome::reservations(evaluation).collect(),
             false => rounds::reservations(evaluation),
         };
+        let is_good = finding.as_ref().is_some_and(|found| found.status.tone == Tone::Good);
+        let errors = if is_good { step_errors::for_head(&claims) } else { Vec::new() };
         Self {
             scenario: record.scenario.name.clone(),
             question: record.scenario.question.clone(),
@@ -203,6 +205,7 @@ impl Page {
                 .chain(reservations)
                 .chain(evaluation.notes.iter().find(|note| *note == OUTDATED_NOTE).cloned())
                 .map(|text| prose(&text))
+                .chain(errors)
                 .collect(),
             picture: Picture::of(evaluation),
             rounds: RoundsSection::of(evaluation),

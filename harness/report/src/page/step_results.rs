@@ -5,7 +5,7 @@ use kab_verdict::value::grouped;
 
 use super::CellPair;
 use crate::display::labels::cell_name;
-use crate::display::numbers::{or_no_data, percentile};
+use crate::display::numbers::{NO_SUCCESS, or_no_data, percentile};
 use crate::display::table::Table;
 
 /// Returns both tables for each cell, except empty ones.
@@ -30,17 +30,21 @@ fn requests((cell, measured): (&CellRecord, &kab_verdict::CellMeasurements)) -> 
     let mut table = Table::new(format!("Single requests: {}", cell_name(cell)), &head);
     for request in &measured.attempts {
         let path: String = request.path.chars().take(90).collect();
-        table.row(
-            request.step.clone(),
-            vec![
-                format!("{} {path}", request.method),
-                or_no_data(request.class.map(|class| class.with_status(request.status))),
-                grouped(request.attempts),
+        let mut response = or_no_data(request.class.map(|class| class.with_status(request.status)));
+        if request.gave_up > 0 {
+            response += ", and kab gave up waiting";
+        }
+        let mut cells =
+            vec![format!("{} {path}", request.method), response, grouped(request.attempts)];
+        cells.extend(match request.all_failed() {
+            true => [NO_SUCCESS; 3].map(str::to_owned),
+            false => [
                 percentile(request.response.p50, &request.response, 2),
                 percentile(request.response.p99, &request.response, 100),
                 or_no_data(request.response.max),
             ],
-        );
+        });
+        table.row(request.step.clone(), cells);
     }
     table
 }

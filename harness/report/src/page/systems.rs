@@ -15,7 +15,9 @@ use kab_verdict::{Evaluation, Nanos, StepMeasurements};
 
 use super::Figure;
 use crate::display::labels;
-use crate::display::numbers::{NO_DATA, byte_size, nonzero_counts, or_no_data, percentile, signed};
+use crate::display::numbers::{
+    NO_DATA, NO_SUCCESS, byte_size, has_only_errors, nonzero_counts, or_no_data, percentile, signed,
+};
 use crate::display::table::Table;
 use crate::plot::{self, Dot};
 
@@ -96,8 +98,8 @@ const ROWS: [(&str, Formatter); 13] = [
     }),
     ("capacity", capacity),
     ("acknowledged", acknowledged),
-    ("response, p50", |step| with_interval(&step.response.all, "p50", step.response.all.p50, 2)),
-    ("response, p99", |step| with_interval(&step.response.all, "p99", step.response.all.p99, 100)),
+    ("response, p50", |step| response_time(step, "p50", step.response.all.p50, 2)),
+    ("response, p99", |step| response_time(step, "p99", step.response.all.p99, 100)),
     ("delivery latency, p50", |step| {
         delivery_latency(step).and_then(|lag| with_interval(lag, "p50", lag.p50, 2))
     }),
@@ -120,6 +122,18 @@ const ROWS: [(&str, Formatter); 13] = [
         Some(byte_size(per_op))
     }),
 ];
+
+fn response_time(
+    step: &StepMeasurements,
+    statistic: &str,
+    value: Option<Nanos>,
+    min_samples: u64,
+) -> Option<String> {
+    if has_only_errors(&step.response) {
+        return Some(NO_SUCCESS.to_owned());
+    }
+    with_interval(&step.response.all, statistic, value, min_samples)
+}
 
 fn numbers(columns: &[Column<'_>]) -> Table {
     let mut table = by_system("What was measured, with 95 % intervals", columns);

@@ -13,7 +13,7 @@ use kab_scenario::model::picture::{HEADLINE, Picture as Choice, Setup, VERDICT};
 use kab_scenario::model::{Claim, System, remedy_of};
 use kab_verdict::experiment::{Arm, Effect};
 use kab_verdict::number::Number;
-use kab_verdict::tone::Tone;
+use kab_verdict::tone::{Tone, opposite};
 use kab_verdict::{CellMeasurements, Evaluation};
 use serde::{Deserialize, Serialize};
 
@@ -85,8 +85,8 @@ impl Shown<'_> {
         {
             return Some((tone, format!("{}: {}", shows.what.replace('`', ""), rough(&number))));
         }
-        let sentence = match (found.verdict, &claim.otherwise) {
-            (Verdict::Refuted, Some(otherwise)) => otherwise.clone(),
+        let sentence = match (found.verdict, opposite(claim, found)) {
+            (Verdict::Refuted, Some(otherwise)) => otherwise.to_owned(),
             (Verdict::Refuted, None) => format!("refuted: {statement}"),
             _ => statement.clone(),
         };

@@ -6,6 +6,7 @@ use kab_evidence::record::{CellRecord, Tally};
 use kab_scenario::model::picture::TableRow;
 use kab_scenario::model::remedy_of;
 use kab_verdict::CellMeasurements;
+use kab_verdict::errors::Timed;
 use kab_verdict::number::Number;
 use kab_verdict::tone::Tone;
 use kab_verdict::value::grouped;
@@ -95,7 +96,17 @@ fn cell(row: &TableRow, shown: &Shown<'_>) -> Option<StepCell> {
 fn read(row: &TableRow, value: &str, measured: &CellMeasurements) -> Option<StepCell> {
     let found = outcome(value, measured, row.harm.as_deref() == Some("works")).or_else(|| {
         let number = Number::at(value, measured)?.with_unit(row.unit);
-        let detail = extremes(&number).unwrap_or_default();
+        let timed = Timed::at(value, measured);
+        if timed.and_then(Timed::instead_of_time).is_some() {
+            // What never succeeds takes longer than any limit.
+            return Some(Found {
+                text: rough(&number),
+                number: Some(f64::INFINITY),
+                ..Found::default()
+            });
+        }
+        let errors = timed.and_then(Timed::beside_time);
+        let detail = Vec::from_iter(extremes(&number).into_iter().chain(errors)).join(", ");
         Some(Found { text: rough(&number), detail, number: number.value, ..Found::default() })
     })?;
     let tone = match row.harm.as_deref().and_then(|harm| found.is(harm)) {
@@ -104,7 +115,19 @@ fn read(row: &TableRow, value: &str, measured: &CellMeasurements) -> Option<Step
         None => Tone::Neutral,
     };
     let words = row.words.get(&found.detail).or_else(|| row.words.get(&found.text));
-    Some(StepCell { text: words.cloned().unwrap_or(found.text), detail: found.detail, tone })
+    let cell = StepCell { text: words.cloned().unwrap_or(found.text), detail: found.detail, tone };
+    let gave_up = measured.attempts.iter().any(|of| of.step == value && of.gave_up > 0);
+    Some(if gave_up { after_giving_up(cell) } else { cell })
+}
+
+/// The last response can show a harm, but no success, because it was not the awaited one.
+fn after_giving_up(cell: StepCell) -> StepCell {
+    const GAVE_UP: &str = "kab gave up waiting";
+    if cell.tone != Tone::Bad {
+        return StepCell { text: GAVE_UP.to_owned(), tone: Tone::Neutral, ..cell };
+    }
+    let separator = if cell.detail.is_empty() { "" } else { ", " };
+    StepCell { detail: format!("{}{separator}{GAVE_UP}", cell.detail), ..cell }
 }
 
 /// Says whether the requests or the statement of `step` worked. If only some did, it counts the harmful ones.

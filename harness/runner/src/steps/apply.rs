@@ -21,7 +21,7 @@ use serde_json::Value;
 use tokio::sync::Mutex;
 
 use super::request::map_strings;
-use super::{nanoseconds, tenants};
+use super::{deletes, nanoseconds, tenants};
 use crate::api::{HttpRequest, HttpResponse, RequestError, send};
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
@@ -99,7 +99,8 @@ pub async fn run(
     // Objects in a cluster that outlives the run get a label, so that kab can remove them.
     let outlives_run = cluster.outlives_run();
     let kinds = Mutex::default();
-    let applier = Applier { name, step, client, file: &file, outlives_run, kinds };
+    let applier =
+        Applier { name, step, client, file: &file, system, workload, outlives_run, kinds };
     let (began, mut bytes, mut ready) = (Mono::now(), 0, Vec::new());
     for manifest in &step.manifests {
         let texts = repeated(&serde_json::to_value(manifest).unwrap_or_default());
@@ -145,6 +146,8 @@ struct Applier<'a> {
     step: &'a Apply,
     client: Client,
     file: &'a JsonlWriter<AttemptRecord>,
+    system: &'a System,
+    workload: &'a Workload,
     outlives_run: bool,
     /// Discovery cache by `apiVersion` and kind.
     kinds: Mutex<HashMap<(String, String), Collection>>,
@@ -294,7 +297,9 @@ impl Applier<'_> {
         if !body.is_empty() {
             request = request.with_body("application/apply-patch+yaml", body);
         }
-        Ok(send(&self.client, &request, self.step.at_most.duration()).await?)
+        let response = send(&self.client, &request, self.step.at_most.duration()).await?;
+        deletes::note(&request, &response, self.system, self.workload);
+        Ok(response)
     }
 
     /// Logs a request. Of a wait, only the last poll is logged, with the start as `since`.
@@ -313,6 +318,7 @@ impl Applier<'_> {
             method: method.to_owned(),
             path: path.to_owned(),
             intended: since,
+            is_awaited: None,
             sent: response.sent,
             done: response.done,
             status: response.status,

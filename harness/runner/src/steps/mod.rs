@@ -13,6 +13,7 @@ mod changed_fields;
 mod check;
 mod contend;
 mod copy;
+mod deletes;
 pub(crate) mod disturb;
 mod etcd;
 mod fault;

@@ -116,11 +116,16 @@ async fn missing(
         }
         _ => 1,
     };
+    let deleted = || match (&step.object, &step.of) {
+        (None, Some(of)) => workload.deleted_by_request_of(of),
+        _ => Vec::new(),
+    };
     let awaited = Awaited {
         collections: objects.collect(),
         when: &when,
         is_wanted: &is_wanted,
         expected: &expected,
+        deleted: &deleted,
     };
     Ok(awaited.missing_after(at_most).await)
 }

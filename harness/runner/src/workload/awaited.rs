@@ -34,6 +34,8 @@ pub struct Awaited<'a> {
     pub is_wanted: &'a dyn Fn(&str) -> bool,
     /// Returns how many wanted objects should exist, at least 1. Those that have vanished count as missing.
     pub expected: &'a dyn Fn() -> usize,
+    /// Returns the names of those among them that the scenario has deleted, so that they need not exist.
+    pub deleted: &'a dyn Fn() -> Vec<String>,
 }
 
 /// What the watches have shown so far.
@@ -65,7 +67,7 @@ impl Awaited<'_> {
     async fn follow(&self, view: &mut View) {
         let mut events = self.events();
         while !self.is_whole(view)
-            || view.objects.len() < (self.expected)()
+            || self.vanished(view) > 0
             || !view.objects.values().all(|is_met| *is_met)
         {
             match events.next().await {
@@ -118,7 +120,16 @@ impl Awaited<'_> {
     }
 
     fn missing(&self, view: &View) -> usize {
-        let vanished = (self.expected)().saturating_sub(view.objects.len());
-        vanished + view.objects.values().filter(|is_met| !**is_met).count()
+        self.vanished(view) + view.objects.values().filter(|is_met| !**is_met).count()
+    }
+
+    fn vanished(&self, view: &View) -> usize {
+        // A deleted object can wait for a finalizer, or have been created again.
+        let is_absent = |name: &String| {
+            let mut collections = 0..self.collections.len();
+            !collections.any(|collection| view.objects.contains_key(&(collection, name.clone())))
+        };
+        let excused = (self.deleted)().into_iter().filter(is_absent).count();
+        (self.expected)().saturating_sub(excused).max(1).saturating_sub(view.objects.len())
     }
 }

@@ -34,6 +34,9 @@ pub struct Workload {
     /// The entities of each `seed` step that loads have deleted.
     pub deleted: Mutex<HashMap<String, BTreeSet<u64>>>,
     deleted_at_backup: Mutex<HashMap<String, BTreeSet<u64>>>,
+    /// The names of the entities that `request` and `apply` steps have deleted.
+    pub deleted_by_request: Mutex<BTreeSet<String>>,
+    deleted_by_request_at_backup: Mutex<BTreeSet<String>>,
     /// The values that `request` steps selected, by placeholder name.
     pub selected: Mutex<HashMap<String, String>>,
     /// The objects that `request` steps listed. Only the steps that an `itemsOf` names have an entry.
@@ -79,15 +82,30 @@ impl Workload {
         (seeded + created).saturating_sub(deleted as u64)
     }
 
+    /// Returns the names of the entities of the step `name` that a single request has deleted, and no load.
+    pub fn deleted_by_request_of(&self, name: &str) -> Vec<String> {
+        let prefix = kab_load::payload::prefix(name, self.seed);
+        let by_loads = locked(&self.deleted).get(name).cloned().unwrap_or_default();
+        let is_of_step = |object: &&String| {
+            let index = object.strip_prefix(&prefix).and_then(|index| index.parse().ok());
+            index.is_some_and(|index| !by_loads.contains(&index))
+        };
+        locked(&self.deleted_by_request).iter().filter(is_of_step).cloned().collect()
+    }
+
     pub fn note_backup(&self) {
         let deleted = locked(&self.deleted).clone();
         *locked(&self.deleted_at_backup) = deleted;
+        let names = locked(&self.deleted_by_request).clone();
+        *locked(&self.deleted_by_request_at_backup) = names;
     }
 
-    /// A restore brings back the entities that loads have deleted since the backup.
+    /// A restore brings back the entities that steps have deleted since the backup.
     pub fn note_restore(&self) {
         let deleted = locked(&self.deleted_at_backup).clone();
         *locked(&self.deleted) = deleted;
+        let names = locked(&self.deleted_by_request_at_backup).clone();
+        *locked(&self.deleted_by_request) = names;
     }
 
     /// Reserves `count` operation ids, and returns the sequence number of the first.

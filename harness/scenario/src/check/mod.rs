@@ -103,7 +103,9 @@ pub fn problems(root: &Node) -> Vec<Problem> {
 
 fn conditions(claim: &Node) -> impl Iterator<Item = &Node> {
     let needs = claim.items_of("needs");
-    needs.iter().chain(["confirmed", "refuted"].into_iter().filter_map(|key| claim.get(key)))
+    let rules = ["confirmed", "refuted"].into_iter().filter_map(|key| claim.get(key));
+    let causes = claim.items_of("causes").iter().filter_map(|cause| cause.get("when"));
+    needs.iter().chain(rules).chain(causes)
 }
 
 /// Reports only the expressions that are too large to evaluate. A stored run may be a download.

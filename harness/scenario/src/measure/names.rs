@@ -299,8 +299,9 @@ const REQUEST_OUTCOMES: Kind = Group(&[
 const REQUEST: Kind = Group(&[
     ("status", Int), ("class", Text), ("took", Duration), ("response", LOAD_RESPONSE_OK),
     ("bytes", Bytes), ("attempts", Directed(Neither, &Int)), ("answered", Int),
-    ("outcomes", REQUEST_OUTCOMES), ("found", Bool), ("value", Text), ("number", Double),
-    ("count", Int), ("server", SERVER), ("cost", LOAD_COST), ("watchers", LOAD_WATCHED_RECOVERY),
+    ("gaveUp", Directed(Lower, &Int)), ("outcomes", REQUEST_OUTCOMES), ("found", Bool),
+    ("value", Text), ("number", Double), ("count", Int), ("server", SERVER), ("cost", LOAD_COST),
+    ("watchers", LOAD_WATCHED_RECOVERY),
 ]);
 const APPLY: Kind = Group(&[
     ("objects", Directed(Neither, &Int)), ("bytes", Bytes), ("took", Duration),

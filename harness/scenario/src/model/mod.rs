@@ -331,6 +331,10 @@ pub struct Claim {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub otherwise: Option<String>,
+    /// More exact sentences than `otherwise`. If the claim is refuted, reports show the first one whose `when` is true.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 20))]
+    pub causes: Vec<Cause>,
     /// Which result is bad news. Without it, reports say only "confirmed" or "refuted", unless the
     /// scenario names a `risk`: then the default is `confirmed` for the first claim about a system, and
     /// `refuted` for the others. A control check has none.
@@ -398,6 +402,16 @@ impl Claim {
             && remedy::arms_include(&self.arms, axes)
             && self.only.iter().all(|(axis, value)| axes.get(axis) == Some(value))
     }
+}
+
+/// One reason for which a claim can be refuted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Cause {
+    /// Condition that shows this reason, as CEL over the measurements.
+    pub when: String,
+    /// The sentence that is true then.
+    pub statement: String,
 }
 
 /// The result of a claim that is bad news.

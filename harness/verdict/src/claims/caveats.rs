@@ -57,6 +57,12 @@ pub(crate) fn caveats(record: &RunRecord, cells: &[CellMeasurements]) -> Vec<Str
         for UnreadableStep { step, why, .. } in &measured.unreadable {
             caveats.push(format!("Step {step} of {} has no result: {why}.", cell.id));
         }
+        for requests in measured.attempts.iter().filter(|requests| requests.gave_up > 0) {
+            caveats.push(format!(
+                "In step {} of {}, kab gave up waiting, because `until` was not met within `atMost`.",
+                requests.step, cell.id
+            ));
+        }
         for step in &measured.steps {
             if let Some(ops) = step.ops.as_ref().filter(|ops| ops.unchanged > 0) {
                 caveats.push(format!(

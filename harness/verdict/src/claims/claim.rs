@@ -13,6 +13,7 @@ use kab_scenario::model::{Claim, Expectation, remedy_of};
 use crate::claims::blind_spot::{BlindSpot, Withdraws, deciding};
 use crate::claims::loss::is_loss;
 use crate::claims::run_length::times_until_decided;
+use crate::claims::step_errors;
 use crate::claims::wording::phrase_among;
 use crate::findings::tone::Tone;
 use crate::measure::measurements::CellMeasurements;
@@ -112,6 +113,8 @@ pub(crate) fn evaluate_at(
         }
     };
     let is_loss = |path: &String| paths.get(path).is_some_and(|value| is_loss(path, &value));
+    let is_pass =
+        verdict != Verdict::Inconclusive && Tone::as_assertion(claim, verdict) != Tone::Bad;
     VerdictRecord {
         claim: claim.id.clone(),
         statement: claim.statement.clone(),
@@ -120,6 +123,8 @@ pub(crate) fn evaluate_at(
         verdict,
         summary: (summary != reason).then_some(summary),
         reason,
+        cause: if verdict == Verdict::Refuted { cause(claim, paths) } else { None },
+        errors: if is_pass { step_errors::of(measurements.keys(), cell) } else { Vec::new() },
         expected: expected(claim, &cell.system),
         on_saturated_machine: None,
         before_controls: None,
@@ -127,6 +132,14 @@ pub(crate) fn evaluate_at(
         shows_loss: measurements.keys().any(is_loss),
         measurements,
     }
+}
+
+/// Returns the sentence of the first of the claim's `causes` that applies.
+fn cause(claim: &Claim, paths: &Paths) -> Option<String> {
+    let applies = |when: &str| {
+        Expression::compile(when).is_ok_and(|condition| condition.evaluate(paths) == Truth::True)
+    };
+    claim.causes.iter().find(|cause| applies(&cause.when)).map(|cause| cause.statement.clone())
 }
 
 /// Returns true if `claim` reads `watch`, but each `subscribe` step of `cell` had `count: 0`.
@@ -290,7 +303,14 @@ fn doubt_from_blind_spots(
             }
         }
     }
-    let (path, spot) = deciding(spots, paths, |paths| decide(paths).verdict == verdict)?;
+    let conditions = |paths: &Paths| {
+        let needs = compiled.needs.iter().map(|need| (need, true));
+        let is_confirmed = verdict == Verdict::Confirmed;
+        let all = needs.chain([(rules[0], is_confirmed), (rules[1], !is_confirmed)]);
+        all.flat_map(|(rule, result)| rule.single_conditions(result, paths)).collect()
+    };
+    let holds = |paths: &Paths| decide(paths).verdict == verdict;
+    let (path, spot) = deciding(spots, paths, holds, &conditions)?;
     let value = shown(path, paths);
     let mut cause = format!("{path} is {value}, but that does not decide the claim: {}.", spot.why);
     if let Some(gap) = spot.gap.path() {

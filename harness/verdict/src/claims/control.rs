@@ -103,6 +103,8 @@ mod tests {
             verdict,
             reason: "Because.".into(),
             summary: None,
+            cause: None,
+            errors: Vec::new(),
             expected: None,
             on_saturated_machine: None,
             before_controls: None,

@@ -17,6 +17,7 @@ mod run_length;
 pub mod sample;
 pub(crate) mod saturation;
 pub(crate) mod speed;
+mod step_errors;
 pub mod unfinished;
 pub mod validity;
 mod wording;

@@ -257,6 +257,9 @@ fn latency(step: &StepMeasurements, name: &str) -> Option<String> {
             pluralised(of.count, unit)
         ));
     }
+    if step.response.ok.count == 0 && ["response", "service"].contains(&group) {
+        return Some(format!("none of {} succeeded", pluralised(of.count, unit)));
+    }
     let text =
         format!("{share} of the {} {done} {} of {since}", pluralised(of.count, unit), length?);
     let range = of.interval.as_ref().and_then(|measured| measured.get(leaf));

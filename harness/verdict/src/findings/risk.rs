@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::claims::cut_short::skipped_controls;
 use crate::findings::experiment::{Experiment, Observation, experiment};
 use crate::findings::extent::extent;
-use crate::findings::tone::{Tone, truth};
+use crate::findings::tone::{Tone, opposite, truth};
 use crate::measure::measurements::CellMeasurements;
 use crate::measure::query::expression::Expression;
 use crate::measure::query::number::{Number, limit, search_of};
@@ -136,7 +136,7 @@ pub struct SystemFinding {
     /// the same question about different systems in different words.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub statement: Option<String>,
-    /// What is true if that is refuted.
+    /// What is true if that is refuted, or the cause that refutes the first claim.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub otherwise: Option<String>,
     /// The reason of that verdict.
@@ -213,7 +213,8 @@ pub(crate) fn risk(spec: &Spec, record: &RunRecord, measured: &[CellMeasurements
     let variants = spec.claims.iter().filter(|claim| claim.baseline_variant.is_some());
     let variants: Vec<_> = variants.map(|claim| (claim, run.observations(Some(claim)))).collect();
     Risk {
-        also: also.map(|(claim, found)| truth(&claim.statement, claim.otherwise.as_deref(), found)),
+        also: also
+            .map(|(claim, found)| truth(&claim.statement, opposite(claim, found), found.verdict)),
         also_systems: also.map(|(claim, _)| other.systems(|_| Some(claim))).unwrap_or_default(),
         baseline_has_problem: run
             .first_problem(|system| system == "conventional", Tone::of)
@@ -272,7 +273,7 @@ impl<'a> EvaluatedRun<'a> {
         &self,
         systems: &BTreeMap<String, SystemFinding>,
         tone: fn(&Claim, Verdict) -> Tone,
-    ) -> Option<(&'a Claim, Verdict)> {
+    ) -> Option<(&'a Claim, &'a VerdictRecord)> {
         let is_subject = |system: &str| system != "conventional" || systems.len() == 1;
         let risk_occurred = systems.iter().filter(|(id, _)| is_subject(id)).any(|(id, of)| {
             self.claim_about(id).is_some_and(|claim| tone(claim, of.verdict) == Tone::Bad)
@@ -284,10 +285,10 @@ impl<'a> EvaluatedRun<'a> {
         &self,
         in_system: impl Fn(&str) -> bool,
         tone: fn(&Claim, Verdict) -> Tone,
-    ) -> Option<(&'a Claim, Verdict)> {
+    ) -> Option<(&'a Claim, &'a VerdictRecord)> {
         self.unremedied().filter(|found| in_system(&found.system)).find_map(|found| {
             let claim = self.spec.claims.iter().find(|claim| claim.id == found.claim)?;
-            (tone(claim, found.verdict) == Tone::Bad).then_some((claim, found.verdict))
+            (tone(claim, found.verdict) == Tone::Bad).then_some((claim, found))
         })
     }
 
@@ -296,7 +297,7 @@ impl<'a> EvaluatedRun<'a> {
         let found = verdicts
             .find(|found| found.verdict != Verdict::Inconclusive && !found.as_expected())?;
         let claim = self.spec.claims.iter().find(|claim| claim.id == found.claim)?;
-        Some(truth(&claim.statement, claim.otherwise.as_deref(), found.verdict))
+        Some(truth(&claim.statement, opposite(claim, found), found.verdict))
     }
 
     /// The verdict on `claim` in each cell [default: the first claim about the cell's arm].
@@ -357,7 +358,10 @@ impl<'a> EvaluatedRun<'a> {
             varies: decisive.varies(),
             tone: Tone::of(claim, decisive.verdict),
             statement: has_own_claim.then(|| claim.statement.clone()),
-            otherwise: claim.otherwise.clone().filter(|_| has_own_claim),
+            otherwise: match has_own_claim {
+                true => opposite(claim, decisive).map(str::to_owned),
+                false => decisive.cause.clone(),
+            },
             reason: decisive.reason.clone(),
             headline: Vec::new(),
             cells: found.iter().filter_map(|verdict| self.cell(claim, verdict)).collect(),

@@ -1,7 +1,7 @@
 //! Classifies a verdict as good or bad news. Reports take their colours from this and not from the
 //! verdict: "events arrive late" is bad if confirmed, "no event is lost" is bad if refuted.
 
-use kab_evidence::record::Verdict;
+use kab_evidence::record::{Verdict, VerdictRecord};
 use kab_scenario::model::{Claim, ProblemIf, Spec};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -86,6 +86,11 @@ pub(crate) fn apply_problem_defaults(spec: &mut Spec) {
         known.extend(about);
         claim.problem.get_or_insert(if first { ProblemIf::Confirmed } else { ProblemIf::Refuted });
     }
+}
+
+/// Returns the sentence that is true if `claim` is refuted: the one for the cause of `verdict`, or else `otherwise`.
+pub fn opposite<'a>(claim: &'a Claim, verdict: &'a VerdictRecord) -> Option<&'a str> {
+    verdict.cause.as_deref().or(claim.otherwise.as_deref())
 }
 
 /// Returns a sentence that is true after `verdict`: the `statement`, its opposite `otherwise`, or

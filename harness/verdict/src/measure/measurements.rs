@@ -10,7 +10,7 @@ use kab_evidence::capacity::CapacityRecord;
 use kab_evidence::kinds::StepVerb;
 use kab_evidence::measure::Measure;
 use kab_evidence::record::{CellRecord, Pressure};
-use kab_evidence::results::{Media, SampleCopy};
+use kab_evidence::results::{Media, SampleCopy, SubscribeResults};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -89,6 +89,9 @@ pub struct CellMeasurements {
     /// Events of the watch streams; none if they were not recorded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub watch: Option<Watch>,
+    /// The `subscribe` steps with `count: 0`, which have no streams.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub without_watchers: Vec<String>,
     /// In a repeated run, this cell in each planned round; none where it is missing or not valid.
     #[serde(skip)]
     pub rounds: Vec<Option<Self>>,
@@ -277,7 +280,11 @@ pub struct Reviews {
 impl CellMeasurements {
     /// Returns only what the run record says about `cell`, without reading evidence.
     pub(crate) fn from_record(cell: &CellRecord) -> Self {
+        let without_watchers = cell.steps.iter().filter(|step| {
+            step.results_of::<SubscribeResults>().is_some_and(|results| results.watchers == Some(0))
+        });
         Self {
+            without_watchers: without_watchers.map(|step| step.name.clone()).collect(),
             cell: cell.id.clone(),
             system: cell.system.clone(),
             pressure: cell.pressure.clone(),

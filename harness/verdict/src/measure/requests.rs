@@ -9,6 +9,7 @@ use kab_evidence::jsonl::{self, JsonlError};
 use kab_evidence::measure::Measure;
 use kab_evidence::record::{CellRecord, StepRecord};
 use kab_evidence::results::RequestResults;
+use kab_scenario::model::{Step, Verb};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -70,11 +71,43 @@ pub struct RequestSummary {
     pub attempts: u64,
     /// Number of requests with a response.
     pub answered: u64,
+    /// Number of requests whose `until` was not met within `atMost`.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[schemars(transform = Measure::Lower)]
+    pub gave_up: u64,
+    /// Whether each request has met its `until`. That can ask for an error, such as 404.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(transform = Measure::Hidden)]
+    pub is_awaited: bool,
     /// Number of requests by outcome.
     pub outcomes: BTreeMap<String, u64>,
 }
 
+const fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
 impl RequestSummary {
+    /// Returns true if the step's times are only those of errors that it did not wait for.
+    pub fn all_failed(&self) -> bool {
+        self.attempts > 0 && self.succeeded() == 0 && !self.is_awaited
+    }
+
+    /// Before 0.3.0, kab did not record whether a request had met its `until`. The last response tells that.
+    pub(crate) fn infer_until(&mut self, steps: &[Step]) {
+        let step = steps.iter().find(|step| step.name == self.step);
+        let Some(Verb::Request(request)) = step.map(|step| &step.verb) else { return };
+        if let Some(until) = &request.until
+            && !self.is_awaited
+            && self.gave_up == 0
+        {
+            let is_met =
+                self.status == Some(until.status) && (!until.found || self.selected.is_some());
+            self.gave_up = u64::from(!is_met);
+            self.is_awaited = is_met && self.outcomes.len() == 1;
+        }
+    }
+
     pub(crate) fn succeeded(&self) -> u64 {
         self.count(Class::Applied)
     }
@@ -141,6 +174,8 @@ fn accumulate(line: AttemptRecord, before: Option<RequestSummary>) -> RequestSum
     let number =
         if let Some(Selected::Number(number)) = line.selected { Some(number) } else { None };
     let lowest = before.iter().filter_map(|a| a.lowest).chain(number).reduce(f64::min);
+    let gave_up = before.as_ref().map_or(0, |earlier| earlier.gave_up)
+        + u64::from(line.is_awaited == Some(false));
     let (attempts, answered, mut outcomes) =
         before.map_or_else(Default::default, |a| (a.attempts, a.answered, a.outcomes));
     *outcomes.entry(line.class.name().to_owned()).or_default() += 1;
@@ -163,6 +198,8 @@ fn accumulate(line: AttemptRecord, before: Option<RequestSummary>) -> RequestSum
         excerpt: line.excerpt,
         attempts: attempts + 1,
         answered: answered + u64::from(line.status.is_some()),
+        gave_up,
+        is_awaited: line.is_awaited.is_some() && gave_up == 0,
         outcomes,
     }
 }
@@ -205,6 +242,7 @@ mod tests {
             method: "GET".into(),
             path: "/x".into(),
             intended: None,
+            is_awaited: None,
             sent: Mono::from_nanos(10),
             done: Mono::from_nanos(30),
             status,

@@ -9,6 +9,7 @@ mod merge;
 mod outcome;
 mod resumption;
 mod round;
+mod step_errors;
 mod worker_pod;
 
 use std::collections::BTreeMap;
@@ -28,6 +29,7 @@ pub use commit::Commit;
 pub use outcome::StepOutcome;
 pub use resumption::{Resumption, SetAside};
 pub use round::{RoundOutcome, RoundPlace, Tally};
+pub use step_errors::StepErrors;
 pub use worker_pod::WorkerPodRecord;
 
 /// The format version that this kab writes. It covers the whole run folder, because evidence lines
@@ -459,6 +461,12 @@ pub struct VerdictRecord {
     /// A shorter reason, which starts with the result or its cause; none if `reason` is as short.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub summary: Option<String>,
+    /// For a refuted claim, the sentence of the first of its `causes` that applies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<String>,
+    /// For a claim that found no problem, the errors of the steps that it reads, whatever its conditions allow.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub errors: Vec<StepErrors>,
     /// What the scenario expects, if set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected: Option<Verdict>,

@@ -227,6 +227,7 @@ pub(super) fn card<'a>(
         for reason in outcome.reasons.iter().filter(|_| outcome.is_undecided()) {
             writeln!(out, "  - {}", escape_prose(reason))?;
         }
+        outcome.errors.iter().try_for_each(|line| writeln!(out, "  - {}", escape_prose(line)))?;
     }
     card.number.iter().try_for_each(|number| writeln!(out, "  - {}", escape(number)))?;
     card.extent.iter().try_for_each(|line| writeln!(out, "  - {}.", escape(line)))?;

@@ -42,7 +42,9 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
         card(
             out,
             claim,
-            outcomes.filter(|outcome| !has_problem || outcome.status.tone != Tone::Good),
+            outcomes.filter(|outcome| {
+                !has_problem || outcome.status.tone != Tone::Good || !outcome.errors.is_empty()
+            }),
         )?;
     }
     for control in page.controls.iter().filter(|control| !control.has_passed()) {

@@ -3,7 +3,7 @@
 use kab_verdict::StepMeasurements;
 use kab_verdict::kinds::KindMeasurements;
 
-use super::numbers::{LATENCY_COLUMNS, latency_cells};
+use super::numbers::{LATENCY_COLUMNS, cells_of_all, latency_cells};
 use crate::display::numbers::nonzero_counts;
 use crate::display::table::Table;
 
@@ -16,15 +16,19 @@ pub(super) fn table(step: &StepMeasurements) -> Option<Table> {
     head.insert(1, "how they ended");
     let mut table = Table::new("By kind of operation, each with its 95 % interval", &head);
     for kind in &step.kinds {
-        let mut row = |what: &str, ended: String, latency| {
-            let cells = std::iter::once(ended).chain(latency_cells(latency)).collect();
+        let mut row = |what: &str, ended: String, times: Vec<String>| {
+            let cells = std::iter::once(ended).chain(times).collect();
             table.row(format!("{}: {what}", kind.kind.name()), cells);
         };
-        row("response time", ended(kind), &kind.response.all);
+        row("response time", ended(kind), cells_of_all(&kind.response));
         if kind.ops.ok != kind.response.all.count {
-            row("response time, acknowledged only", String::new(), &kind.response.ok);
+            row(
+                "response time, acknowledged only",
+                String::new(),
+                latency_cells(&kind.response.ok),
+            );
         }
-        row("service time", String::new(), &kind.service.all);
+        row("service time", String::new(), cells_of_all(&kind.service));
     }
     Some(table)
 }

@@ -2,10 +2,13 @@
 
 use kab_verdict::StepMeasurements;
 use kab_verdict::distribution::Summary;
+use kab_verdict::outcome::Latency;
 use kab_verdict::value::{grouped, percent, significant};
 use kab_verdict::waterfall::Segment;
 
-use crate::display::numbers::{NO_DATA, counted, nonzero_counts, or_no_data, percentile};
+use crate::display::numbers::{
+    NO_DATA, NO_SUCCESS, counted, has_only_errors, nonzero_counts, or_no_data, percentile,
+};
 use crate::display::table::Table;
 use crate::page::Tile;
 
@@ -38,7 +41,10 @@ pub(super) fn tiles(step: &StepMeasurements) -> Vec<Tile> {
         false => format!("intended {}/s", significant(rate.intended)),
     });
     tiles.push(Tile::new("rate achieved", or_no_data(achieved), intended.unwrap_or_default()));
-    tiles.push(p99_tile("response time, p99", &step.response.all));
+    tiles.push(match has_only_errors(&step.response) {
+        true => Tile::new("response time, p99", NO_SUCCESS, "only errors have a time"),
+        false => p99_tile("response time, p99", &step.response.all),
+    });
     match &step.delivery {
         Some(found) => {
             tiles.push(p99_tile("delivery latency, p99", &found.lag));
@@ -104,13 +110,22 @@ pub(super) fn latency_cells(latency: &Summary) -> Vec<String> {
     ]
 }
 
+/// Like [`latency_cells`] for all operations, but without times if none has succeeded.
+pub(super) fn cells_of_all(latency: &Latency) -> Vec<String> {
+    let mut cells = latency_cells(&latency.all);
+    if has_only_errors(latency) {
+        cells[2..].fill(NO_SUCCESS.to_owned());
+    }
+    cells
+}
+
 /// Returns the table of response time, service time, send delay and delivery latency.
 pub(super) fn latencies(step: &StepMeasurements) -> Table {
     let mut table = Table::new("Latencies, each with its 95 % interval", &LATENCY_COLUMNS);
+    table.row("response time (scheduled → end)", cells_of_all(&step.response));
+    table.row("response time, acknowledged only", latency_cells(&step.response.ok));
+    table.row("service time (sent → end)", cells_of_all(&step.service));
     let mut row = |name: &str, latency: &Summary| table.row(name, latency_cells(latency));
-    row("response time (scheduled → end)", &step.response.all);
-    row("response time, acknowledged only", &step.response.ok);
-    row("service time (sent → end)", &step.service.all);
     row("service time, acknowledged only", &step.service.ok);
     row("send delay of the load generator", &step.lateness);
     if let Some(found) = &step.delivery {

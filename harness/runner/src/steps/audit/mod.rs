@@ -25,6 +25,7 @@ use crate::recorder::CellRecorder;
 use crate::sync::locked;
 use crate::system::System;
 use crate::workload::Workload;
+pub use denied::denied_permissions;
 use log::Window;
 use role::{SmallestRole, describe};
 use role_test::{Outcome, Tester};

@@ -4,7 +4,7 @@
 mod objects;
 mod pages;
 
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -20,7 +20,7 @@ use kab_scenario::model::{CopyChoice, Identity, Method, SingleRequest, Via, fill
 use kube::Client;
 use serde_json::Value;
 
-use super::StepError;
+use super::{StepError, deletes};
 use crate::api::{self, HttpRequest, HttpResponse, send, send_and_stall, send_truncated};
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
@@ -57,6 +57,7 @@ pub async fn run(
     };
 
     let start = Mono::now();
+    let gave_up = Cell::new(0);
     let send_one = async |(number, turn): (u32, u32), due: Option<Mono>, after: Duration| {
         if !after.is_zero() {
             tokio::time::sleep(after).await;
@@ -98,12 +99,16 @@ pub async fn run(
         }
         // With `until`, the response time includes all polls.
         let due = due.or_else(|| step.until.as_ref().map(|_| Mono::now()));
-        let response = send_until(&client, &request, step, earlier.as_deref()).await?;
+        let (response, is_awaited) =
+            send_until(&client, &request, step, earlier.as_deref()).await?;
+        deletes::note(&request, &response, system, workload);
         objects::keep_list(name, &response, workload);
         // Later steps get the value itself, also if it is a credential that the record lacks.
         let selected = select(step, &request, &response);
         let text = selected.as_ref().and_then(api::as_text);
-        let record = record(name, step, &request, &response, selected, due);
+        let record =
+            AttemptRecord { is_awaited, ..record(name, step, &request, &response, selected, due) };
+        gave_up.set(gave_up.get() + u32::from(is_awaited == Some(false)));
         file.append(record.clone());
         if let Some(text) = text {
             locked(&workload.selected).insert(selection_key(name, Some(number)), text);
@@ -161,6 +166,19 @@ pub async fn run(
         return Ok(RequestResults { attempts: Some(0), ..RequestResults::default() });
     };
     print_outcome(name, &last, recorder);
+    if let Some(until) = &step.until
+        && gave_up.get() > 0
+    {
+        let requests = if begun > 1 {
+            format!(" for {} of {begun} requests", gave_up.get())
+        } else {
+            String::new()
+        };
+        recorder.warn(format!(
+            "{name}: kab gave up waiting{requests}, because `until` was not met within {}",
+            until.at_most
+        ));
+    }
     let mut selected = locked(&workload.selected);
     if let Some(text) = selected.get(&selection_key(name, Some(number))).cloned() {
         selected.insert(name.to_owned(), text);
@@ -203,30 +221,32 @@ fn print_outcome(name: &str, last: &AttemptRecord, recorder: &CellRecorder<'_>) 
 }
 
 /// Sends the request, and repeats it until the step's `until` is met or times out. `earlier` is the
-/// value of `until.otherThan`.
+/// value of `until.otherThan`. With `until`, also returns whether it was met.
 async fn send_until(
     client: &Client,
     request: &HttpRequest,
     step: &SingleRequest,
     earlier: Option<&str>,
-) -> Result<HttpResponse, StepError> {
+) -> Result<(HttpResponse, Option<bool>), StepError> {
     let deadline = step.deadline.duration();
     if let Some(stall) = step.stall {
-        return Ok(send_and_stall(client, request, deadline, stall.duration()).await?);
+        return Ok((send_and_stall(client, request, deadline, stall.duration()).await?, None));
     }
     let began = Mono::now();
     loop {
         let response = match step.select {
             _ if step.all_pages => pages::all(client, request, deadline).await?,
             Some(_) => send(client, request, deadline).await?,
+            // The response lists the objects if it deletes a whole collection.
+            None if step.method == Method::Delete => send(client, request, deadline).await?,
             None => send_truncated(client, request, deadline).await?,
         };
-        let Some(until) = &step.until else { return Ok(response) };
+        let Some(until) = &step.until else { return Ok((response, None)) };
         let over = Mono::now().since(began) >= until.at_most.duration();
         let is_met = response.status == Some(until.status)
             && is_awaited(step, earlier, || select(step, request, &response));
         if is_met || over {
-            return Ok(response);
+            return Ok((response, Some(is_met)));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
@@ -346,6 +366,7 @@ pub(super) fn record(
         method: request.method.clone(),
         path: registered().redact_assignments(&request.path),
         intended,
+        is_awaited: None,
         sent: response.sent,
         done: response.done,
         status: response.status,

@@ -1,6 +1,6 @@
 //! What failed requests hide in the measurements of a load.
 
-use super::{BlindSpot, Gap, Reading, UNKNOWN, UNKNOWN_TIME, Withdraws};
+use super::{BlindSpot, Gap, Part, Reading, UNKNOWN, UNKNOWN_TIME, Withdraws};
 use crate::measure::measurements::StepMeasurements;
 use crate::measure::operations::outcome::Ops;
 use crate::values::value::{Value, grouped};
@@ -14,36 +14,131 @@ struct Operations<'a> {
     prefix: String,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Error {
+    Failed,
+    Unknown,
+}
+
+impl Error {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Failed => "failed",
+            Self::Unknown => "indeterminate",
+        }
+    }
+
+    const fn count(self, ops: &Ops) -> u64 {
+        match self {
+            Self::Failed => ops.failed,
+            Self::Unknown => ops.indeterminate,
+        }
+    }
+}
+
+/// The classes of operations that kab did not start. They count neither as failed nor as unknown.
+const DROPPED: [&str; 3] = ["no-connection", "own-limit", "in-flight-limit"];
+
+/// The original gateway responds to each error with 400, so that status says nothing.
+fn is_certain_failure(class: &str) -> bool {
+    let is_rejection = class.starts_with("http-4") && class != "http-400";
+    is_rejection || ["not-sent", "not-processed", "no-version", "connect-timeout"].contains(&class)
+}
+
+/// Returns the gap of the operations of `step` whose outcome is unknown. `prefix` is its name with a dot.
+pub(super) fn unknown_outcomes(step: &StepMeasurements, prefix: &str) -> Option<Gap> {
+    let counts = step.ops.as_ref()?;
+    Operations { step, counts, step_prefix: prefix, prefix: prefix.to_owned() }.unknown_outcomes()
+}
+
 impl Operations<'_> {
-    /// Returns the gap of the operations with one `outcome`, which `count` reads.
-    fn gap(&self, outcome: &str, count: fn(&Ops) -> u64) -> Gap {
+    fn gap(&self, error: Error) -> Gap {
         let Self { step, step_prefix, prefix, .. } = self;
-        let size = count(self.counts);
-        let mut paths =
+        let size = error.count(self.counts);
+        let outcome = error.name();
+        let of_ops = |prefix: &str, size| Part {
+            size,
+            errors: format!("{prefix}ops.{outcome}"),
+            successes: vec![format!("{prefix}ops.ok"), format!("{prefix}stored.expected")],
+            totals: vec![format!("{prefix}ops.sent"), format!("{prefix}ops.scheduled")],
+        };
+        let mut by_kind = Vec::new();
+        for measured in step.kinds.iter().filter(|measured| error.count(&measured.ops) > 0) {
+            let of_kind = format!("{step_prefix}kinds.{}.", measured.kind.name());
+            if of_kind.starts_with(prefix) {
+                by_kind.push(of_ops(&of_kind, error.count(&measured.ops)));
+            }
+        }
+        let by_class = self.classes(error);
+        let mut shown_by =
             vec![format!("{prefix}ops.{outcome}"), format!("{step_prefix}ops.{outcome}")];
         // A kind or a class shows the gap only if it has all of it.
-        for measured in step.kinds.iter().filter(|measured| count(&measured.ops) == size) {
-            paths.push(format!("{step_prefix}kinds.{}.ops.{outcome}", measured.kind.name()));
-        }
-        for (class, in_class) in &step.classes {
-            if *in_class == size && !class.starts_with("http-2") {
-                paths.push(format!("{step_prefix}classes.{class}"));
+        for parts in [&by_kind, &by_class] {
+            if let [only] = &parts[..] {
+                shown_by.push(only.errors.clone());
             }
         }
         if self.counts.ok == 0 {
-            paths.push(format!("{prefix}ops.ok"));
+            shown_by.push(format!("{prefix}ops.ok"));
         }
-        let totals = vec![format!("{prefix}ops.sent"), format!("{prefix}ops.scheduled")];
-        Gap::shown_by(paths).or_share(format!("{prefix}ops.ok"), totals)
+        Gap::shown_by(shown_by)
+            .counted_in(vec![of_ops(step_prefix, size)])
+            .counted_in(by_kind)
+            .counted_in(by_class)
+    }
+
+    /// Returns the classes that can have operations with `error`. A class does not name its outcome: a 500 makes a read
+    /// fail, but leaves the outcome of a write unknown.
+    fn classes(&self, error: Error) -> Vec<Part> {
+        let Self { step, step_prefix, .. } = self;
+        let Some(all) = &step.ops else { return Vec::new() };
+        let recorded = step.classes.iter().filter(|(class, _)| !DROPPED.contains(&class.as_str()));
+        let (successes, errors): (Vec<_>, Vec<_>) =
+            recorded.partition(|(class, _)| class.starts_with("http-2"));
+        let (failures, mut possible): (Vec<_>, Vec<_>) =
+            errors.into_iter().partition(|(class, _)| is_certain_failure(class));
+        if error == Error::Failed {
+            if failures.iter().map(|(_, count)| **count).sum::<u64>() >= all.failed {
+                possible.clear();
+            }
+            possible.splice(0..0, failures);
+        }
+        let success = successes.first().map_or("http-200", |(class, _)| class.as_str());
+        let mut left = error.count(self.counts);
+        let part = |(class, count): (&String, &u64)| {
+            let size = left.min(*count);
+            left -= size;
+            Part {
+                size,
+                errors: format!("{step_prefix}classes.{class}"),
+                successes: vec![format!("{step_prefix}classes.{success}")],
+                totals: Vec::new(),
+            }
+        };
+        possible.into_iter().map(part).collect()
     }
 
     fn unknown_outcomes(&self) -> Option<Gap> {
-        (self.counts.indeterminate > 0).then(|| self.gap("indeterminate", |ops| ops.indeterminate))
+        (self.counts.indeterminate > 0).then(|| self.gap(Error::Unknown))
+    }
+
+    /// Returns the gap of a load without any success. `names` are the measurements that are 0 because of that.
+    fn nothing_acknowledged(&self, names: &[&str], reading: &Reading<'_>) -> Gap {
+        let totals = ["ops.sent", "ops.scheduled"];
+        let parts = [Error::Failed, Error::Unknown].into_iter().filter_map(|error| {
+            let size = error.count(self.counts);
+            (size > 0).then(|| reading.part(size, &format!("ops.{}", error.name()), names, &totals))
+        });
+        let mut shown_by = names.to_vec();
+        if self.counts.failed == self.counts.recorded {
+            shown_by.push("ops.failed");
+        }
+        reading.gap(&shown_by).counted_in(parts.collect())
     }
 
     /// A bound of the failures says nothing about the unknown outcomes, so each has its own spot.
     fn without_success(&self, worst: Option<&Value>, why: &str) -> Vec<BlindSpot> {
-        let failures = (self.counts.failed > 0).then(|| self.gap("failed", |ops| ops.failed));
+        let failures = (self.counts.failed > 0).then(|| self.gap(Error::Failed));
         let spot = |gap| BlindSpot {
             worst: worst.cloned(),
             why: why.to_owned(),
@@ -100,14 +195,11 @@ fn of_count(name: &str, ops: &Operations<'_>, reading: &Reading<'_>) -> Option<B
             withdraws: Withdraws::AnyPass,
         }),
         "stored.missing" | "delivery.lost" if counts.ok == 0 => {
-            let mut shown_by = vec!["ops.ok", "stored.expected", "delivery.expected"];
-            if counts.failed == counts.recorded {
-                shown_by.push("ops.failed");
-            }
+            let names = ["ops.ok", "stored.expected", "delivery.expected"];
             Some(BlindSpot {
                 worst: Some(reading.raised(counts.recorded)?),
                 why: "no write was acknowledged".to_owned(),
-                gap: reading.gap(&shown_by),
+                gap: ops.nothing_acknowledged(&names, reading),
                 withdraws: Withdraws::GoodNews,
             })
         }
@@ -117,10 +209,16 @@ fn of_count(name: &str, ops: &Operations<'_>, reading: &Reading<'_>) -> Option<B
             if delivery.lost > 0 {
                 shown_by.push("delivery.lost");
             }
+            let lost = reading.part(
+                delivery.lost,
+                "delivery.lost",
+                &["delivery.delivered"],
+                &["delivery.expected"],
+            );
             Some(BlindSpot {
                 worst: reading.raised(UNKNOWN),
                 why: "no notification arrived".to_owned(),
-                gap: reading.gap(&shown_by),
+                gap: reading.gap(&shown_by).counted_in(vec![lost]),
                 withdraws: Withdraws::GoodNews,
             })
         }
@@ -143,7 +241,7 @@ pub(super) fn of_invalid_writes(step: &StepMeasurements) -> Option<BlindSpot> {
     Some(BlindSpot {
         worst: None,
         why: format!("the server rejected each write of step {} as invalid", step.name),
-        gap: ops.gap("failed", |ops| ops.failed),
+        gap: ops.gap(Error::Failed),
         withdraws: Withdraws::GoodNews,
     })
 }

@@ -16,7 +16,7 @@ use std::borrow::Cow;
 use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::measure::query::path::Paths;
 use crate::values::value::{Nanos, Value};
-use gap::Gap;
+use gap::{Conditions, Gap, Part};
 
 /// Stands for an amount of which nothing is known. It is far above any limit, and still leaves room for arithmetic.
 const UNKNOWN: u64 = u32::MAX as u64;
@@ -61,6 +61,12 @@ impl Reading<'_> {
         Gap::shown_by(names.iter().map(|name| self.path(name)))
     }
 
+    /// Describes `size` requests with the names of the step's measurements that count them.
+    fn part(&self, size: u64, errors: &str, successes: &[&str], totals: &[&str]) -> Part {
+        let paths = |names: &[&str]| names.iter().map(|name| self.path(name)).collect();
+        Part { size, errors: self.path(errors), successes: paths(successes), totals: paths(totals) }
+    }
+
     /// Returns the value as it would be if each of the `unseen` cases had counted, or `None` without such cases.
     fn raised(&self, unseen: u64) -> Option<Value> {
         match self.value {
@@ -87,6 +93,7 @@ impl BlindSpot {
             spots.extend(loads::of(load, reading));
         } else if let Some(sent) = cell.attempts.iter().find(|requests| requests.step == step) {
             spots.extend(requests::of(sent, reading));
+            spots.extend(requests::of_giving_up(sent, reading));
         } else if let Some(recorded) = cell.found.iter().find(|recorded| recorded.step == step) {
             spots.extend(results::of(recorded, reading));
         } else if step == "server" {
@@ -107,6 +114,7 @@ pub(crate) fn deciding<'a>(
     spots: impl IntoIterator<Item = (&'a str, BlindSpot)>,
     paths: &Paths,
     holds: impl Fn(&Paths) -> bool,
+    conditions: Conditions<'_>,
 ) -> Option<(&'a str, BlindSpot)> {
     let mut worst = Cow::Borrowed(paths);
     for (path, spot) in spots {
@@ -115,7 +123,7 @@ pub(crate) fn deciding<'a>(
         if holds(&worst) {
             continue;
         }
-        if !spot.gap.is_bounded(paths, &holds) {
+        if !spot.gap.is_bounded(paths, conditions) {
             return Some((path, spot));
         }
         worst.to_mut().set(path, before);

@@ -16,13 +16,9 @@ pub(super) fn of(requests: &RequestSummary, reading: &Reading<'_>) -> Option<Bli
         "outcomes.applied" => {
             let unknown = requests.without_result();
             let classes = [Class::Unavailable, Class::Indeterminate];
-            let mut shown_by = outcomes(requests, &classes, reading);
+            let mut gap = outcomes(requests, &classes, reading);
             if requests.answered == 0 {
-                shown_by.push(reading.path("answered"));
-            }
-            let mut gap = Gap::shown_by(shown_by);
-            if requests.answered + unknown == requests.attempts {
-                gap = gap.or_share(reading.path("answered"), vec![reading.path("attempts")]);
+                gap = gap.and(reading.gap(&["answered"]));
             }
             Some(BlindSpot {
                 worst: Some(reading.raised(unknown)?),
@@ -31,7 +27,7 @@ pub(super) fn of(requests: &RequestSummary, reading: &Reading<'_>) -> Option<Bli
                 withdraws: Withdraws::GoodNewsFromOneStep,
             })
         }
-        name if name == "took" || name.starts_with("response.") => of_time(requests, reading),
+        name if is_time(name) => of_time(requests, reading),
         _ => None,
     }
 }
@@ -49,12 +45,12 @@ fn of_time(requests: &RequestSummary, reading: &Reading<'_>) -> Option<BlindSpot
         return Some(BlindSpot {
             worst: Some(Value::Duration(UNKNOWN_TIME)),
             why: "no request succeeded".to_owned(),
-            gap: Gap::shown_by(last_error(requests, reading)),
+            gap: last_error(requests, reading),
             withdraws: Withdraws::GoodNews,
         });
     }
     let errors: Vec<_> = Class::ALL.into_iter().filter(|class| *class != Class::Applied).collect();
-    let shown_by = if reading.name == "took" {
+    let gap = if reading.name == "took" {
         last_error(requests, reading)
     } else {
         outcomes(requests, &errors, reading)
@@ -62,8 +58,7 @@ fn of_time(requests: &RequestSummary, reading: &Reading<'_>) -> Option<BlindSpot
     Some(BlindSpot {
         worst: requests.response.max.map(Value::Duration),
         why: format!("{} of {} requests succeeded", grouped(succeeded), grouped(requests.attempts)),
-        gap: Gap::shown_by(shown_by)
-            .or_share(reading.path("outcomes.applied"), vec![reading.path("attempts")]),
+        gap,
         withdraws: Withdraws::GoodNews,
     })
 }
@@ -87,27 +82,48 @@ fn of_last_response(requests: &RequestSummary, reading: &Reading<'_>) -> Option<
         "found" => (Some(Value::Flag(!is_found)), Withdraws::AnyVerdict),
         _ => (None, Withdraws::AnyPass),
     };
-    let mut shown_by = last_error(requests, reading);
+    let mut gap = last_error(requests, reading);
     // As in `value == "Failure"`.
     if field != Some("apiVersion") {
-        shown_by.extend([reading.path("value"), reading.path("number")]);
+        gap = gap.and(reading.gap(&["value", "number"]));
     }
-    Some(BlindSpot { worst, why, gap: Gap::shown_by(shown_by), withdraws })
+    Some(BlindSpot { worst, why, gap, withdraws })
 }
 
-/// Returns the measurements that show that the last request has failed.
-fn last_error(requests: &RequestSummary, reading: &Reading<'_>) -> Vec<String> {
-    let mut paths = Vec::from_iter(requests.status.map(|_| reading.path("status")));
-    paths.push(reading.path("class"));
-    paths.extend(outcomes(requests, requests.class.as_slice(), reading));
-    if requests.succeeded() == 0 {
-        paths.push(reading.path("outcomes.applied"));
-    }
-    paths
+/// The time until kab gave up says nothing about when the awaited response would have come.
+pub(super) fn of_giving_up(requests: &RequestSummary, reading: &Reading<'_>) -> Option<BlindSpot> {
+    let is_time = is_time(reading.name) && matches!(reading.value, Value::Duration(_));
+    (is_time && requests.gave_up > 0).then(|| BlindSpot {
+        worst: Some(Value::Duration(UNKNOWN_TIME)),
+        why: "kab gave up waiting for the `until` of the step".to_owned(),
+        gap: reading.gap(&["gaveUp"]),
+        withdraws: Withdraws::AnyPass,
+    })
 }
 
-/// Returns the counts of those `classes` that have occurred.
-fn outcomes(requests: &RequestSummary, classes: &[Class], reading: &Reading<'_>) -> Vec<String> {
-    let occurred = classes.iter().filter(|class| requests.count(**class) > 0);
-    occurred.map(|class| reading.path(&format!("outcomes.{}", class.name()))).collect()
+fn is_time(name: &str) -> bool {
+    name == "took" || name.starts_with("response.")
+}
+
+/// Returns the gap of a last request that has failed.
+fn last_error(requests: &RequestSummary, reading: &Reading<'_>) -> Gap {
+    let names: &[&str] = if requests.status.is_some() { &["status", "class"] } else { &["class"] };
+    let gap = reading.gap(names).and(outcomes(requests, requests.class.as_slice(), reading));
+    if requests.succeeded() == 0 { gap.and(reading.gap(&["outcomes.applied"])) } else { gap }
+}
+
+/// Returns the gap of the requests in those `classes` that have occurred.
+fn outcomes(requests: &RequestSummary, classes: &[Class], reading: &Reading<'_>) -> Gap {
+    let part = |class: &Class| {
+        let errors = format!("outcomes.{}", class.name());
+        let lacks_response = requests.answered < requests.attempts
+            && matches!(class, Class::Unavailable | Class::Indeterminate);
+        let size = requests.count(*class);
+        match lacks_response {
+            true => reading.part(size, &errors, &["outcomes.applied", "answered"], &["attempts"]),
+            false => reading.part(size, &errors, &["outcomes.applied"], &["attempts", "answered"]),
+        }
+    };
+    let parts = Vec::from_iter(classes.iter().map(part).filter(|part| part.size > 0));
+    Gap::shown_by(parts.iter().map(|part| part.errors.clone())).counted_in(parts)
 }

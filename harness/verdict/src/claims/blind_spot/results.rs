@@ -24,7 +24,12 @@ fn of_access(step: &RecordedResults, reading: &Reading<'_>) -> Option<BlindSpot>
     Some(BlindSpot {
         worst: Some(reading.raised(undecided)?),
         why: format!("{} of the requests got no decision of the authorizer", grouped(undecided)),
-        gap: reading.gap(&["undecided"]),
+        gap: reading.gap(&["undecided"]).counted_in(vec![reading.part(
+            undecided,
+            "undecided",
+            &["denied"],
+            &["requests"],
+        )]),
         withdraws: Withdraws::AnyVerdict,
     })
 }
@@ -86,11 +91,15 @@ fn of_contend(step: &RecordedResults, reading: &Reading<'_>) -> Option<BlindSpot
     Some(BlindSpot {
         worst: Some(reading.raised(UNKNOWN)?),
         why: "no update was acknowledged".to_owned(),
-        gap: reading.gap(if results.refused > 0 {
-            &["acknowledged", "refused"]
-        } else {
-            &["acknowledged"]
-        }),
+        gap: match results.refused {
+            0 => reading.gap(&["acknowledged"]),
+            refused => reading.gap(&["acknowledged", "refused"]).counted_in(vec![reading.part(
+                refused,
+                "refused",
+                &["acknowledged"],
+                &[],
+            )]),
+        },
         withdraws: Withdraws::GoodNews,
     })
 }
@@ -103,7 +112,12 @@ fn of_disturb(step: &RecordedResults, reading: &Reading<'_>) -> Option<BlindSpot
     Some(BlindSpot {
         worst: Some(reading.raised(undecided)?),
         why: format!("{} of the cases ran without a result", grouped(undecided)),
-        gap: reading.gap(&["undecided"]),
+        gap: reading.gap(&["undecided"]).counted_in(vec![reading.part(
+            undecided,
+            "undecided",
+            &["cases"],
+            &[],
+        )]),
         withdraws: Withdraws::AnyVerdict,
     })
 }

@@ -1,6 +1,6 @@
 //! What missing and unmatched events hide in the measurements of watchers.
 
-use super::{BlindSpot, Gap, Reading, UNKNOWN_TIME, Withdraws};
+use super::{BlindSpot, Gap, Reading, UNKNOWN_TIME, Withdraws, loads};
 use crate::measure::measurements::CellMeasurements;
 use crate::measure::watch::{EventCounts, Watch};
 use crate::values::distribution::Summary;
@@ -33,19 +33,21 @@ fn of_delay(
     reading: &Reading<'_>,
 ) -> Option<BlindSpot> {
     let (times, statistic) = reading.name.rsplit_once('.')?;
-    let mut shown_by = vec!["watch.unmatched".to_owned()];
+    let mut gap = Gap::shown_by(["watch.unmatched".to_owned()]);
     let (lag, unmatched) = match times {
         "lag" if step == "watch" => (&watch.lag, watch.unmatched?),
         "lag" => {
             let group = watch.groups.iter().find(|group| group.step == step)?;
-            shown_by.push(reading.path("unmatched"));
+            gap = gap.and(reading.gap(&["unmatched"]));
             (&group.lag, group.unmatched?)
         }
         // Only the response links a delete or a write of a status with its event.
         "watched.lag" => {
             let load = cell.step(step)?;
             let possible = load.ops.as_ref()?.indeterminate * watch.streams.watchers;
-            shown_by.push(reading.path("ops.indeterminate"));
+            if let Some(unknown) = loads::unknown_outcomes(load, reading.prefix) {
+                gap = gap.and(unknown);
+            }
             (&load.watched.as_ref()?.lag, possible.min(watch.unmatched?))
         }
         _ => return None,
@@ -61,7 +63,7 @@ fn of_delay(
             "kab could not match {} with a write of a load, so their delay is unknown",
             pluralised(unmatched, "event")
         ),
-        gap: Gap::shown_by(shown_by),
+        gap,
         withdraws: Withdraws::AnyPass,
     })
 }

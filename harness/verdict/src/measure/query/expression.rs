@@ -109,6 +109,30 @@ impl Expression {
         false
     }
 
+    /// Evaluates each condition on which it depends that the whole is `result`: those between `&&` if it is true, and
+    /// those between `||` if it is false.
+    pub(crate) fn single_conditions(&self, result: bool, paths: &Paths) -> Vec<Option<bool>> {
+        let context = self.context(paths);
+        let mut results = Vec::new();
+        let mut open = vec![(self.program.expression(), result)];
+        while let Some((part, result)) = open.pop() {
+            let joined_by = if result { operators::LOGICAL_AND } else { operators::LOGICAL_OR };
+            match &part.expr {
+                Expr::Call(call) if call.func_name == joined_by => {
+                    open.extend(call.args.iter().map(|operand| (operand, result)));
+                }
+                Expr::Call(call) if call.func_name == operators::LOGICAL_NOT => {
+                    open.extend(call.args.iter().map(|operand| (operand, !result)));
+                }
+                _ => results.push(match context.resolve(part) {
+                    Ok(Value::Bool(holds)) => Some(holds),
+                    _ => None,
+                }),
+            }
+        }
+        results
+    }
+
     /// Returns true if the expression reads at least one measured value. One that does not, such as
     /// `true`, proves nothing.
     pub fn uses_data(&self, paths: &Paths) -> bool {

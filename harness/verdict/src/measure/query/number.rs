@@ -11,6 +11,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::measure::measurements::CellMeasurements;
+use crate::measure::query::errors::Timed;
 use crate::measure::query::expression::Expression;
 use crate::measure::query::path::Paths;
 use crate::values::axes::Axes;
@@ -120,6 +121,8 @@ impl Number {
         }
         if let Some(text) = beyond_deadline(path, &value, of) {
             (number.text, number.is_beyond_deadline) = (text, true);
+        } else if let Some(text) = Timed::at(path, of).and_then(Timed::instead_of_time) {
+            return Some(Self { text, ..Self::default() });
         } else if let Some((low, high)) = end("low").zip(end("high")) {
             number.range = Some(format!("{low} to {high}"));
             number.ends = low.number().zip(high.number());

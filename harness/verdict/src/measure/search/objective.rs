@@ -100,7 +100,9 @@ impl Objective {
         let spots = self.condition.reads().iter().flat_map(|path| {
             BlindSpot::in_probe(path, probe, paths).into_iter().map(|spot| (path.as_str(), spot))
         });
-        match deciding(spots, paths, |paths| self.condition.evaluate(paths) == Truth::True) {
+        let holds = |paths: &Paths| self.condition.evaluate(paths) == Truth::True;
+        match deciding(spots, paths, holds, &|paths| self.condition.single_conditions(true, paths))
+        {
             Some((_, spot)) => ProbeOutcome::Failed(spot.why + &failures_by_class(probe)),
             None => ProbeOutcome::Passed,
         }

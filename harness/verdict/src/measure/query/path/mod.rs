@@ -20,6 +20,7 @@ use serde_json::{Value as Json, json};
 use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::measure::query::interval_end::IntervalEnd;
 use crate::measure::step_results::RecordedResults;
+use crate::measure::watch::Streams;
 use crate::values::value::{Nanos, Value};
 use tree::Tree;
 
@@ -50,6 +51,9 @@ impl Paths {
             .filter(|(_, group)| group.client != WatchClient::Informer && is_wanted(&group.step))
         {
             paths.verb(&group.step, &StepVerb::Subscribe, &json!(view::Watchers::new(all, group)));
+        }
+        for step in cell.without_watchers.iter().filter(|step| is_wanted(step)) {
+            paths.verb(step, &StepVerb::Subscribe, &json!(Streams::default()));
         }
         // Probes are measured by their search; claims cannot name them.
         for step in

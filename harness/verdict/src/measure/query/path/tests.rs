@@ -117,6 +117,8 @@ fn every_name_of_a_cell_has_a_value_if_all_was_measured() {
     cell.system = "naive".to_owned();
     // These have a test of their own.
     cell.steps.clear();
+    // A step without watchers has counts, but no times.
+    cell.without_watchers.clear();
     cell.died = kab_evidence::process::KINDS.map(|kind| (kind.to_owned(), 1)).into();
     let watch: &mut Watch = cell.watch.as_mut().unwrap();
     watch.rollback = None;

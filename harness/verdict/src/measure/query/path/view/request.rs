@@ -19,6 +19,10 @@ pub struct Request<'a> {
     number: Option<f64>,
     /// The length of the selected list or map.
     count: Option<u64>,
+    /// Is 0, and not absent, if kab never gave up.
+    #[serde(rename = "gaveUp")]
+    #[schemars(transform = Measure::Lower)]
+    gave_up: u64,
     /// Includes the outcomes that did not occur.
     #[schemars(transform = Measure::LowerFor(&["conflict", "throttled", "unavailable", "indeterminate"]))]
     outcomes: ByVariant<Class, u64>,
@@ -41,6 +45,7 @@ impl<'a> Request<'a> {
             value,
             number,
             count,
+            gave_up: stored.gave_up,
             outcomes: ByVariant(Class::ALL.map(outcome).into()),
         }
     }

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 pub enum Exit {
     /// Every verdict was reached and is as expected.
     AsExpected,
-    /// A verdict differs from what the scenario expects.
+    /// A verdict differs from what the scenario expects, or `--fail-on` has found something.
     Unexpected,
     /// Bad usage, or a bad scenario file.
     Usage,

@@ -27,7 +27,7 @@ pub use claims::{claim, sample, unfinished, validity};
 pub use compare::{Comparison, compare};
 pub use differences::{alarm, change, conditions, latencies, side_by_side};
 pub use evaluation::{Evaluation, RunOutcome, StoredRun, evaluate, evaluate_claims, reevaluate};
-pub use findings::{experiment, extent, results, risk, threshold, tone};
+pub use findings::{experiment, extent, problems, results, risk, threshold, tone};
 pub use measure::measurements::{self, CellMeasurements, StepMeasurements};
 pub use measure::operations::{delivery, kinds, outcome, timeline, waterfall};
 pub use measure::query::{errors, expression, number, path, ratio};

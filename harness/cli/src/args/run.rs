@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 use kab_scenario::suite::MAX_ROUNDS;
 
 use super::{AssetArgs, ClusterArgs, ServerArgs};
@@ -103,6 +103,9 @@ pub struct Run {
     /// alarm. kab adds the runs that the folder lacks.
     #[arg(long, value_name = "DIR")]
     pub reference: Option<PathBuf>,
+    /// Selects what else ends with 1.
+    #[command(flatten)]
+    pub gate: Gate,
     /// Selects the cluster.
     #[command(flatten)]
     pub cluster: ClusterArgs,
@@ -129,7 +132,28 @@ pub struct Resume {
     /// Continue a suite as `kab run --reference` does.
     #[arg(long, value_name = "DIR")]
     pub reference: Option<PathBuf>,
+    /// Selects what else ends with 1.
+    #[command(flatten)]
+    pub gate: Gate,
     /// Selects the binaries of the control plane.
     #[command(flatten)]
     pub assets: AssetArgs,
+}
+
+/// The options with which a finding fails a CI job.
+#[derive(Debug, Clone, Default, Args)]
+pub struct Gate {
+    /// Also end with 1 for this, and make it a failure in a suite's JUnit report.
+    #[arg(long, value_name = "WHAT", conflicts_with = "reference")]
+    pub fail_on: Option<RunFailure>,
+    /// Let the setup with this remedy decide for --fail-on, because you use it: for example, `streamed-lists`;
+    /// repeatable [default: the setup without a remedy]
+    #[arg(long, value_name = "NAME", value_delimiter = ',', requires = "fail_on")]
+    pub with_remedy: Vec<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum RunFailure {
+    /// A problem on Kubernetes, even if the scenario expects it or a remedy works.
+    Problem,
 }

@@ -13,6 +13,7 @@ mod crd_args;
 mod durations;
 pub mod export;
 mod families;
+mod gate;
 pub mod history;
 pub mod init;
 pub mod inspect;

@@ -21,7 +21,7 @@ use super::assets::finder;
 use super::clean::{clean_after_run, clean_before_run};
 use super::operator_args::with_own_credentials;
 use super::{block_on, print};
-use crate::args::{AssetArgs, Resume};
+use crate::args::{AssetArgs, Gate, Resume};
 use crate::exit::{Exit, Failure, OrExit};
 use crate::progress::{StderrProgress, is_verbose};
 use crate::signals;
@@ -33,9 +33,13 @@ pub fn default_out(name: &str, start: &ClockAnchor) -> PathBuf {
 
 /// After an interruption, prints the command that resumes the run. Uses stderr, because the last line of stdout
 /// must be the run folder.
-pub fn suggest_resume(outcome: &Result<Exit, Failure>, folder: &Path) {
+pub fn suggest_resume(outcome: &Result<Exit, Failure>, folder: &Path, gate: &Gate) {
     if matches!(outcome, Ok(Exit::Interrupted)) {
-        anstream::eprintln!("interrupted; to run the rest: kab resume {}", folder.display());
+        anstream::eprintln!(
+            "interrupted; to run the rest: kab resume {}{}",
+            folder.display(),
+            gate.options()
+        );
     }
 }
 

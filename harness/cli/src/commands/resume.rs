@@ -17,7 +17,8 @@ pub fn run(args: &Resume) -> Result<Exit, Failure> {
         true => rounds::resume(args),
         false => resume_run(args, &Reuse::default(), None),
     };
-    suggest_resume(&outcome, &args.run);
+    let outcome = outcome.and_then(|exit| args.gate.apply(exit, &args.run));
+    suggest_resume(&outcome, &args.run, &args.gate);
     outcome
 }
 

@@ -23,7 +23,7 @@ use super::one_run::{
 use super::operator_args::with_own_credentials;
 use super::print;
 use super::resume::warn_if_other_version;
-use crate::args::{AssetArgs, Resume, Run};
+use crate::args::{AssetArgs, Gate, Resume, Run};
 use crate::exit::{Exit, Failure, OrExit};
 use crate::progress::is_verbose;
 
@@ -50,8 +50,13 @@ pub fn start(
     assets: &AssetArgs,
 ) -> Result<Exit, Failure> {
     let folder = RoundsFolder::create(out, entry, &loaded.stored().0).or_exit(Exit::Usage)?;
-    let args =
-        Resume { run: out.to_owned(), force: false, reference: None, assets: assets.clone() };
+    let args = Resume {
+        run: out.to_owned(),
+        force: false,
+        reference: None,
+        gate: Gate::default(),
+        assets: assets.clone(),
+    };
     run_remaining(&folder, loaded, &args)
 }
 

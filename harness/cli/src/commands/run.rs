@@ -43,6 +43,7 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     let started = ClockAnchor::now();
     let Some((loaded, plan)) = load_and_plan(args)? else { return Ok(Exit::Usage) };
     super::surroundings::warn([(&loaded, &plan)], args.dry_run);
+    args.gate.check([&plan])?;
     let name = &loaded.scenario.metadata.name;
     let rounds = args.repeat.unwrap_or(1);
     if rounds > 1 {
@@ -80,7 +81,8 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
         let reuse = Reuse { lab: args.cluster.lab()?, shared: None };
         start_run(loaded, plan, out.clone(), &reuse, &args.assets, None)
     };
-    suggest_resume(&outcome, &out);
+    let outcome = outcome.and_then(|exit| args.gate.apply(exit, &out));
+    suggest_resume(&outcome, &out, &args.gate);
     outcome
 }
 

@@ -28,7 +28,7 @@ use super::operator_args::with_own_credentials;
 use super::requirements::Requirements;
 use super::scenario_args::{seed, source, with_workers};
 use super::{durations, print, print_problems, rounds, tested_crd};
-use crate::args::{AssetArgs, Resume, Run};
+use crate::args::{AssetArgs, Gate, Resume, Run};
 use crate::exit::{Exit, Failure, OrExit};
 use crate::progress::{StderrProgress, is_verbose};
 
@@ -71,6 +71,7 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     {
         rounds::check_cluster(&run.name, plan, args)?;
     }
+    args.gate.check(&planned.plans)?;
     planned.plans.iter().try_for_each(kab_runner::check_size).or_exit(Exit::Environment)?;
     for note in tested_crd::of(&planned.suite).iter().flat_map(|crd| &crd.notes) {
         anstream::eprintln!("note: {note}");
@@ -99,6 +100,7 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     requirements.announce();
     let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &started));
     let mut record = planned.record(started, &requirements);
+    record.fail_on_problem = args.gate.settings();
     let folder = SuiteFolder::create(&out, &record).or_exit(Exit::Usage)?;
     // The record of the suite lacks their credentials, which a repeat needs.
     let scenarios = planned.suite.runs.clone();
@@ -107,10 +109,11 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         run: out,
         force: false,
         reference: args.reference.clone(),
+        gate: args.gate.clone(),
         assets: args.assets.clone(),
     };
     let reviewed = review(&folder, &record, &scenarios, &mut exits, args.cluster.lab()?, &again)?;
-    let outcome = finish(&folder, &record, &exits, reviewed);
+    let outcome = finish(&folder, &record, &exits, reviewed, &args.gate);
     suggest_privileges(&folder, &record, &args.assets)?;
     outcome
 }
@@ -307,6 +310,7 @@ pub(super) fn record(suite: &LoadedSuite, began: ClockAnchor, seed: u64) -> Suit
         without_needs: suite.suite.spec.without_needs,
         moved: suite.moved.clone(),
         crd: tested_crd::of(suite),
+        fail_on_problem: None,
         runs: suite.runs.iter().map(|run| entry(run, seed)).collect(),
     }
 }
@@ -339,6 +343,7 @@ fn finish(
     record: &SuiteRecord,
     exits: &[Exit],
     reviewed: Option<Reviewed>,
+    gate: &Gate,
 ) -> Result<Exit, Failure> {
     let RenderedMatrix { matrix, html } =
         render_matrix(folder, record).or_exit(Exit::Environment)?;
@@ -373,6 +378,7 @@ fn finish(
         let Ok(run) = run.read_record() else { continue };
         anstream::eprint!("{}", terminal::exit_reasons(&name, &run, exit == Exit::Inconclusive));
     }
+    let exit = gate.apply(exit, folder.path())?;
     if exit == Exit::AsExpected && matrix.rows().any(|row| row.risk.is_some()) {
         anstream::eprintln!("{AS_EXPECTED}");
     }
@@ -387,7 +393,7 @@ fn finish(
     }
     print(&folder.path().display().to_string())?;
     let outcome = Ok(reviewed.map_or(exit, |reviewed| reviewed.exit));
-    suggest_resume(&outcome, folder.path());
+    suggest_resume(&outcome, folder.path(), gate);
     outcome
 }
 
@@ -440,7 +446,7 @@ pub fn report(path: &Path) -> Result<Exit, Failure> {
             exits.push(report_run(&run)?);
         }
     }
-    finish(&folder, &record, &exits, None)
+    finish(&folder, &record, &exits, None, &Gate::default())
 }
 
 /// Continues an unfinished suite, and keeps its completed runs.
@@ -456,6 +462,10 @@ pub fn resume(args: &Resume) -> Result<Exit, Failure> {
         }
     }
     super::resume::warn_if_other_version("the suite", &record.kab_version);
+    if record.fail_on_problem != args.gate.settings() {
+        record.fail_on_problem = args.gate.settings();
+        folder.write_record(&record).or_exit(Exit::Environment)?;
+    }
     let mut exits = Vec::new();
     let (count, reuse) = (record.runs.len(), Reuse::for_suite(None));
     for index in 0..count {
@@ -477,7 +487,7 @@ pub fn resume(args: &Resume) -> Result<Exit, Failure> {
     }
     drop(reuse);
     let reviewed = review(&folder, &record, &[], &mut exits, None, args)?;
-    let outcome = finish(&folder, &record, &exits, reviewed);
+    let outcome = finish(&folder, &record, &exits, reviewed, &args.gate);
     suggest_privileges(&folder, &record, &args.assets)?;
     outcome
 }

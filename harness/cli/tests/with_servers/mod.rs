@@ -12,6 +12,7 @@ mod design_files;
 mod durability;
 mod encodings;
 mod existing;
+mod fail_on;
 mod false_passes;
 mod faults;
 mod full_disk;

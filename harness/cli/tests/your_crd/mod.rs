@@ -60,6 +60,8 @@ fn wrong_arguments_are_rejected_before_anything_starts() {
         (&existing[..], "can run none of the scenarios"),
         (&["--set=object=5"], "no parameter `object`"),
         (&["--set=quota=much"], "\"much\" is not"),
+        (&["--fail-on=problem", "--reference=a"], "cannot be used with"),
+        (&["--fail-on=problem", "--with-remedy=luck"], "`streamed-lists`"),
         (&["--crd=absent.yaml"], "absent.yaml"),
         (&["--crd=scenarios/crds/items-and-payments.yaml"], "contains 2 CRDs"),
         (&["--crd=scenarios/quickstart.yaml"], "has no `entity`"),
@@ -82,4 +84,34 @@ fn objects_of_different_sizes_are_not_copied() {
         (warns, String::from_utf8_lossy(&output.stdout).contains("directly into the database"))
     };
     assert_eq!([plan("9..9"), plan("1..9")], [(false, true), (true, false)]);
+}
+
+#[test]
+fn a_wrong_parameter_gets_one_error_with_its_own_name() {
+    let sandbox = Sandbox::new();
+    dry_run(&sandbox, &["--set=memory=1.5Gi", "--set=quota=512M", "--set=watchers=0"], 0);
+    for set in ["memory=lots", "watchers=-1", "writes=7", "objects=few", "watcher=3"] {
+        let printed = dry_run(&sandbox, &["--set", set], 2);
+        let name = format!("`{}`", set.split('=').next().unwrap());
+        assert!(printed.contains("\n1 problem in --set"), "{printed}");
+        assert!(printed.contains(&name) && printed.lines().count() < 12, "{printed}");
+    }
+}
+
+#[test]
+fn roles_for_other_kinds_are_no_test_of_rbac() {
+    let sandbox = Sandbox::new();
+    let scenario = init(&sandbox, &include_str!("roles.yaml").replace("[surveys]", "[atlases]"));
+    let printed = dry_run(&sandbox, &["--crd", &scenario], 0);
+    assert!(printed.contains("a rule for `surveys.maps.example.org`"), "{printed}");
+}
+
+#[test]
+fn the_dry_run_counts_the_bytes_of_the_sample() {
+    let sandbox = Sandbox::new();
+    let scenario = init(&sandbox, include_str!("roles.yaml"));
+    let output = sandbox.output(&["run", "your-crd-etcd", "--dry-run", "--crd", &scenario]);
+    // 1,001 objects of 20 kB.
+    let plan = String::from_utf8(output.stdout).unwrap();
+    assert!(plan.contains("1,101 writes with 20 MB of payload"), "{plan}");
 }

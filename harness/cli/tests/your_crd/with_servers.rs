@@ -4,7 +4,7 @@ use kab_test_needs::needs;
 use serde_json::{Value, json};
 
 use super::{file, init};
-use crate::common::Sandbox;
+use crate::common::{Sandbox, assert_exit};
 
 /// Returns the tone of each family, and the page.
 fn run(sandbox: &Sandbox, suite: &str, crd: &str, sets: &[&str], code: i32) -> (Value, String) {
@@ -17,6 +17,18 @@ fn run(sandbox: &Sandbox, suite: &str, crd: &str, sets: &[&str], code: i32) -> (
     let matrix: Value = serde_json::from_str(&sandbox.read("matrix.json")).unwrap();
     let parts = matrix["parts"].as_array().unwrap().iter();
     (parts.map(|part| part["rows"][0]["tone"].clone()).collect(), sandbox.read("index.html"))
+}
+
+fn suite_of(sandbox: &Sandbox, scenarios: &[&str]) -> String {
+    let parts =
+        scenarios.iter().map(|name| json!({ "title": name, "run": [{ "scenario": name }] }));
+    let suite = json!({
+        "apiVersion": "kab.dev/v1alpha1", "kind": "Suite", "metadata": { "name": "some", "summary": "Some" },
+        "spec": { "describesCrd": true, "parts": Vec::from_iter(parts) },
+    });
+    let path = sandbox.path().join("some.yaml");
+    std::fs::write(&path, suite.to_string()).unwrap();
+    format!("suite:{}", path.display())
 }
 
 fn rights(sandbox: &Sandbox) -> Value {
@@ -42,14 +54,7 @@ fn a_small_quota_and_a_role_for_all_accounts_are_findings() {
         "kind: Group, name: 'system:serviceaccounts'",
     );
     let scenario = init(&sandbox, &for_all);
-    let part = |name: &str| json!({ "title": name, "run": [{ "scenario": name }] });
-    let suite = json!({
-        "apiVersion": "kab.dev/v1alpha1", "kind": "Suite", "metadata": { "name": "two", "summary": "Two" },
-        "spec": { "describesCrd": true, "parts": [part("your-crd-etcd"), part("your-crd-rbac")] },
-    });
-    let path = sandbox.path().join("two.yaml");
-    std::fs::write(&path, suite.to_string()).unwrap();
-    let suite = format!("suite:{}", path.display());
+    let suite = suite_of(&sandbox, &["your-crd-etcd", "your-crd-rbac"]);
     // 200 objects of 20 kB are 4 MB.
     let (tones, page) =
         run(&sandbox, &suite, &scenario, &["objects=200", "quota=3MB", "writes=1/h"], 0);
@@ -68,8 +73,42 @@ fn a_small_quota_and_a_role_for_all_accounts_are_findings() {
     ] {
         assert!(page.contains(text), "{text}");
     }
+    assert!(!page.contains("too small"));
     assert!(sandbox.read("calculator.html").contains("case-form"));
     assert!(sandbox.read("your-crd-etcd/report.md").contains(&format!("--crd {scenario}")));
+
+    let out = sandbox.out().display().to_string();
+    for (options, code, failures) in [(&["--fail-on=problem"][..], 1, 2), (&[], 0, 0)] {
+        assert_exit(&sandbox.output(&[&["resume", &out], options].concat()), code);
+        assert_eq!(sandbox.read("junit.xml").matches("<failure").count(), failures);
+    }
+}
+
+#[test]
+fn objects_that_are_much_smaller_than_the_sample_pass_nothing() {
+    let sandbox = Sandbox::new();
+    let scenario = init(&sandbox, include_str!("roles.yaml"));
+    let text = std::fs::read_to_string(&scenario).unwrap();
+    std::fs::write(&scenario, text.replace("a point", "a")).unwrap();
+    let suite = suite_of(&sandbox, &["your-crd-etcd"]);
+    let output = sandbox.run(&[&suite, "--crd", &scenario], &["objects=20"]).wait();
+    assert_eq!(output.code, Some(3), "{}", output.stderr);
+    let warning = "The tested objects are too small";
+    assert!(output.stderr.contains(warning), "{}", output.stderr);
+    for file in ["index.html", "your-crd-etcd/report.html"] {
+        assert!(sandbox.read(file).contains(warning), "{file}");
+    }
+    let record: Value = serde_json::from_str(&sandbox.read("your-crd-etcd/record.json")).unwrap();
+    assert_eq!([0, 1].map(|claim| &record["verdicts"][claim]["verdict"]), ["inconclusive"; 2]);
+}
+
+#[needs(nightly)]
+#[test]
+fn the_watch_storm_is_decided_without_watchers() {
+    let sandbox = Sandbox::new();
+    let suite = suite_of(&sandbox, &["your-crd-watches"]);
+    let (tones, _) = run(&sandbox, &suite, &file("crd.yaml"), &["objects=50", "watchers=0"], 0);
+    assert_eq!(tones, json!(["good"]));
 }
 
 #[needs(nightly)]

@@ -42,8 +42,18 @@ pub struct SuiteRecord {
     /// The CRD that it describes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub crd: Option<TestedCrd>,
+    /// Set if it last ran with `--fail-on problem`, so that each problem is a failure in its JUnit report.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fail_on_problem: Option<FailOnProblem>,
     /// Its runs, in order.
     pub runs: Vec<SuiteEntry>,
+}
+
+/// The settings of `--fail-on problem`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct FailOnProblem {
+    /// The remedies that the user has. In a run that tests one of them, its setup decides.
+    pub remedies: Vec<String>,
 }
 
 /// The CRD that all runs of a suite test, and the user's numbers for it.

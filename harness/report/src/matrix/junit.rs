@@ -17,7 +17,7 @@ pub(super) fn junit(matrix: &Matrix) -> Result<String, ReportError> {
     Ok(report.to_string()?)
 }
 
-/// An unexpected verdict is a JUnit failure. A missing or inconclusive verdict is a JUnit error.
+/// An unexpected verdict is a JUnit failure, and with `--fail-on problem`, so is a problem. A missing or inconclusive verdict is a JUnit error.
 fn cases(row: &Row) -> Vec<TestCase> {
     if row.cases.is_empty() {
         let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
@@ -26,13 +26,16 @@ fn cases(row: &Row) -> Vec<TestCase> {
         return vec![TestCase::new(row.name.clone(), status)];
     }
     let case = |cell: &super::SystemResult| {
-        let status = match (&cell.surprise, cell.verdict.as_str()) {
-            (Some(surprise), _) => {
+        let problems = row.problems.iter().filter(|problem| problem.system == cell.system);
+        let problems = problems.map(|problem| problem.sentence.as_str());
+        let failure = Vec::from_iter(problems.chain(cell.surprise.as_deref())).join(" ");
+        let status = match cell.verdict.as_str() {
+            _ if !failure.is_empty() => {
                 let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-                status.set_message(surprise);
+                status.set_message(failure);
                 status
             }
-            (None, "inconclusive") => {
+            "inconclusive" => {
                 let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
                 status.set_message(&cell.reason);
                 status

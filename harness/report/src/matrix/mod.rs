@@ -164,6 +164,11 @@ impl Matrix {
         let mut titles = std::collections::BTreeSet::new();
         let rows = record.runs.iter().map(|run| {
             let mut row = Row::read(run, &report(&run.name));
+            if let Some(settings) = &record.fail_on_problem
+                && let Some(results) = runs.iter().find(|results| results.name == run.name)
+            {
+                row.problems = results.problems(&settings.remedies);
+            }
             // A suite can run one scenario with several settings.
             if let Some(title) = &mut row.title
                 && !titles.insert(title.clone())

@@ -9,6 +9,7 @@ use kab_scenario::model::{Impact, Severity, Source};
 use kab_verdict::RunOutcome;
 use kab_verdict::cost::Shape;
 use kab_verdict::experiment::{Class, Experiment};
+use kab_verdict::problems::FoundProblem;
 use kab_verdict::risk::{Risk, SystemFinding};
 use kab_verdict::threshold::Threshold;
 use kab_verdict::tone::Tone;
@@ -118,6 +119,9 @@ pub struct Row {
     /// Set if its objects are much smaller than the user's sample.
     #[serde(skip)]
     pub(super) sample_warning: Option<String>,
+    /// What `--fail-on problem` counts. Empty without that option.
+    #[serde(skip)]
+    pub(super) problems: Vec<FoundProblem>,
 }
 
 /// Whether a run has completed.

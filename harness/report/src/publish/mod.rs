@@ -113,6 +113,7 @@ impl Publication {
             without_needs: true,
             moved: BTreeMap::new(),
             crd: None,
+            fail_on_problem: None,
             runs: Vec::new(),
         })
     }

@@ -30,7 +30,8 @@ fn cell(peak: u64, kills: u64) -> CellMeasurements {
 
 #[test]
 fn a_peak_above_the_share_of_the_calculator_is_a_problem() {
-    let allowed = (RULES.memory_share * LIMIT as f64) as u64;
+    let allowed = LIMIT / 3 * 2;
+    assert!((RULES.memory_share * LIMIT as f64 - allowed as f64).abs() < 1.0);
     for (scenario, id) in
         [("your-crd-load", "memory-suffices"), ("your-crd-watches", "it-recovers")]
     {

@@ -201,6 +201,26 @@ fn rejects_a_template_that_violates_its_crd() {
 }
 
 #[test]
+fn a_text_must_fit_only_where_its_step_writes_it() {
+    let steps = |load: &str| {
+        format!(
+            "steps.cancel.load={{ rate: 1/s, duration: 1s, payload: {{ size: 5kB }}, keys: {{ of: fill }}, {load} }}"
+        )
+    };
+    let of_status = steps("resource: status, mix: { patch: 1 }");
+    own_crd(&[&of_status, "entity.status={phase: Packed}"]);
+    own_crd(&[&steps("mix: { get: 1 }")]);
+    let message = load_error(&[&steps("mix: { get: 1, update: 1 }")]);
+    assert!(message.contains("is longer than 4096 characters"), "{message}");
+    let status = "entity.manifest.spec.versions.v1.schema.openAPIV3Schema.properties.status";
+    let short = format!(
+        "{status}={{ type: object, properties: {{ note: {{ type: string, maxLength: 2000 }} }} }}"
+    );
+    let message = load_error(&[&of_status, &short, "entity.status={note: \"{text}\"}"]);
+    assert!(message.contains("is longer than 2000 characters"), "{message}");
+}
+
+#[test]
 fn defaults_and_free_fields_count_as_the_api_server_counts_them() {
     let properties = "entity.manifest.spec.versions.v1.schema.openAPIV3Schema.properties.spec";
     let default = format!("{properties}.properties.customer.default=anna");

@@ -30,8 +30,8 @@ fn content() -> impl Strategy<Value = Value> {
 /// Returns what kab says about `object`, and what the steps of its scenario would store.
 fn copy_of(object: &Value, has_subresource: bool) -> (Sample, Value) {
     let open = "x-kubernetes-preserve-unknown-fields";
-    let spec =
-        json!({ "type": "object", open: true, "properties": { "comment": { "type": "string" } } });
+    let comment = json!({ "type": "string", "maxLength": 64 });
+    let spec = json!({ "type": "object", open: true, "properties": { "comment": comment } });
     let crd = json!({
         "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
         "metadata": { "name": "kites.example.com" },

@@ -11,7 +11,7 @@ use crate::condition::rules::Rules;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::suggestion;
 use crate::model::placeholder::{Bounds, Form, Piece, form, pieces};
-use crate::model::{Entity, Outline, Payload, Size, Spec, Verb};
+use crate::model::{Entity, OpKind, Outline, Resource, Size, Spec, Verb};
 use crate::parse::tree::{Data, KeyedNode, Node};
 
 /// Pointer to the template. The status can also be directly below [`ENTITY`].
@@ -32,8 +32,7 @@ pub fn problems(root: &Node, spec: &Spec) -> Vec<Problem> {
     let Some(entity) = &spec.entity else { return Vec::new() };
     let Some(schema) = entity.schema() else { return Vec::new() };
     let rounds = 0..rounds(&entity.template);
-    let objects =
-        Vec::from_iter(rounds.map(|round| object(entity, schema, &Sampler::new(spec, round))));
+    let objects = Vec::from_iter(rounds.map(|round| object(spec, entity, schema, round)));
     let relevant = relevant_schema(schema, &Vec::from_iter(&objects));
     let validator = jsonschema::options().with_draft(Draft::Draft4).build(&relevant);
     let (mut reported, mut problems) = (BTreeSet::new(), Vec::new());
@@ -167,22 +166,30 @@ struct Sampler<'a> {
     text: String,
 }
 
+/// Returns the size of `{text}` in each step that writes `resource`.
+fn text_sizes(spec: &Spec, resource: Resource) -> Vec<u64> {
+    let is_write = |(kind, weight): (&OpKind, &u32)| *weight > 0 && kind.is_write();
+    let payloads = spec.steps.iter().filter_map(|step| match &step.verb {
+        Verb::Seed(seed) if seed.resource == resource => Some(&seed.payload),
+        Verb::Load(load) if load.traffic.resource == resource => {
+            load.traffic.mix.iter().any(is_write).then_some(&load.traffic.payload)
+        }
+        Verb::Search(search) if resource.is_entity() => Some(&search.load.payload),
+        _ => None,
+    });
+    let sizes = payloads.map(|payload| match &payload.size {
+        Size::Fixed(size) => size.get(),
+        // Use the mean: rare large sizes are allowed to fail.
+        #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
+        size @ Size::Drawn(_) => size.mean() as u64,
+    });
+    sizes.collect()
+}
+
 impl Sampler<'_> {
-    fn new(spec: &Spec, round: usize) -> Self {
-        let payload = |payload: &Payload| match &payload.size {
-            Size::Fixed(size) => size.get(),
-            // Use the mean: rare large sizes are allowed to fail.
-            #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
-            size @ Size::Drawn(_) => size.mean() as u64,
-        };
-        let sizes = spec.steps.iter().filter_map(|step| match &step.verb {
-            Verb::Seed(seed) => Some(payload(&seed.payload)),
-            Verb::Load(load) => Some(payload(&load.traffic.payload)),
-            Verb::Search(search) => Some(payload(&search.load.payload)),
-            _ => None,
-        });
-        let size = if round == 0 { sizes.min() } else { sizes.max() };
-        let size = size.unwrap_or(1).min(MAX_TEXT_BYTES);
+    fn new(sizes: &[u64], round: usize) -> Self {
+        let size = if round == 0 { sizes.iter().min() } else { sizes.iter().max() };
+        let size = size.copied().unwrap_or(1).min(MAX_TEXT_BYTES);
         Self { round, name: NAME, text: "x".repeat(usize::try_from(size).unwrap_or_default()) }
     }
 
@@ -261,11 +268,14 @@ fn rounds(template: &Map<String, Value>) -> usize {
 const NAME: &str = "write-1-1";
 
 /// An object as the API server sees it: complete, with the defaults of `schema`.
-fn object(entity: &Entity, schema: &Value, sampler: &Sampler<'_>) -> Value {
+fn object(spec: &Spec, entity: &Entity, schema: &Value, round: usize) -> Value {
     let outline = entity.outline();
-    let template =
-        if entity.status.is_some() { outline.with_status() } else { entity.template.clone() };
-    let mut object = sampler.value(&Value::Object(template));
+    let mut sizes = text_sizes(spec, Resource::Entity);
+    let mut object = Sampler::new(&sizes, round).value(&Value::Object(entity.template.clone()));
+    if entity.status.is_some() {
+        sizes.extend(text_sizes(spec, Resource::Status));
+        object["status"] = Sampler::new(&sizes, round).value(&outline.with_status()["status"]);
+    }
     object["apiVersion"] = json!(format!("{}/{}", outline.group, outline.version));
     object["kind"] = json!(outline.kind);
     if !object["metadata"].is_object() {

@@ -34,13 +34,13 @@ pub(super) fn compare(old: &Crd, new: &Crd) -> (Vec<CrdChange>, Vec<FieldChange>
         let sentence = "Without `preserveUnknownFields`, objects lose the fields that the schema does not name";
         add("preserveUnknownFields", Harm::Loses, sentence.to_owned());
     }
+    let is_stored = |of: &Version| of.storage || old.stored_versions().contains(&of.name);
     for before in &old.spec.versions {
         let name = &before.name;
-        let is_stored = before.storage || old.stored_versions().contains(name);
         // Its clients had a warning.
         let to_clients = if before.deprecated { Harm::Meaning } else { Harm::Rejects };
         match new.version(name) {
-            None if is_stored => {
+            None if is_stored(before) => {
                 add(
                     name,
                     Harm::Rejects,
@@ -51,7 +51,9 @@ pub(super) fn compare(old: &Crd, new: &Crd) -> (Vec<CrdChange>, Vec<FieldChange>
                 let harm = if before.served { to_clients } else { Harm::Meaning };
                 add(name, harm, format!("{name} is removed"));
             }
-            Some(after) if before.served && !after.served => {
+            // No request could use its features.
+            Some(_) if !before.served => {}
+            Some(after) if !after.served => {
                 add(name, to_clients, format!("{name} is no longer served"));
             }
             Some(after) => {
@@ -67,7 +69,10 @@ pub(super) fn compare(old: &Crd, new: &Crd) -> (Vec<CrdChange>, Vec<FieldChange>
 
     let mut pairs: Vec<_> = (old.spec.versions.iter())
         .filter_map(|before| Some((before, new.version(&before.name)?)))
-        .filter(|(before, after)| after.served || before.storage || after.storage)
+        .filter(|(before, after)| {
+            let was_in_use = before.served || is_stored(before);
+            before.storage || after.storage || (was_in_use && after.served)
+        })
         .collect();
     if let Some((before, after)) = old.storage().zip(new.storage())
         && before.name != after.name
@@ -137,4 +142,44 @@ fn removed_features(before: &Version, after: &Version) -> Vec<(&'static str, Str
         removed.push(("selectableFields", format!("{name} can no longer select by `{path}`")));
     }
     removed
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// The next release gives `v1alpha1` a status subresource, and a shorter `note`.
+    fn crd(is_next: bool, served: bool, stored: &[&str]) -> Crd {
+        let note = json!({ "type": "string", "maxLength": if is_next { 5 } else { 9 } });
+        let root = json!({ "type": "object", "properties": { "note": note, "status": { "type": "object" } } });
+        let older = json!({
+            "name": "v1alpha1", "served": served, "storage": false, "schema": { "openAPIV3Schema": root },
+            "subresources": if is_next { json!({ "status": {} }) } else { json!({}) },
+        });
+        let versions = json!([older, { "name": "v1", "served": true, "storage": true }]);
+        let names = json!({ "plural": "kites", "kind": "Kite" });
+        let spec = json!({ "group": "example.com", "scope": "Cluster", "names": names, "versions": versions });
+        let crd = json!({ "metadata": { "name": "kites.example.com" }, "spec": spec, "status": { "storedVersions": stored } });
+        serde_json::from_value(crd).unwrap()
+    }
+
+    #[test]
+    fn a_version_that_nobody_could_use_may_change() {
+        for (was_served, is_served, stored, expected) in [
+            (true, true, "v1", (1, 1)),
+            (false, false, "v1", (0, 0)),
+            (false, true, "v1", (0, 0)),
+            (false, true, "v1alpha1", (0, 1)),
+        ] {
+            let (parts, fields) =
+                compare(&crd(false, was_served, &[stored]), &crd(true, is_served, &[]));
+            assert_eq!(
+                (parts.len(), fields.len()),
+                expected,
+                "{was_served}, {is_served}, {stored}"
+            );
+        }
+    }
 }

@@ -202,3 +202,8 @@ fn a_run_of_88e403d8_keeps_its_verdicts_its_fields_and_its_tenants() {
 fn a_run_of_b30c9540_keeps_its_verdicts_its_fields_and_its_disk() {
     assert_suite_kept("b30c9540", "limits", "whose rates the kernel limits");
 }
+
+#[test]
+fn a_run_of_4f9742bc_keeps_its_verdicts_its_fields_and_the_time_of_an_awaited_error() {
+    assert_suite_kept("4f9742bc", "waits", "gone.response.max = 2.43 ms");
+}

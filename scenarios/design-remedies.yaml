@@ -281,6 +281,14 @@ spec:
         path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/unique?dryRun=All"
         body: { metadata: { finalizers: [shop.example.com/late] } }
         until: { status: 403, atMost: 10s }
+    # Each API server loads a policy at its own time.
+    - name: optionalOnBoth
+      request:
+        server: 0
+        method: PATCH
+        path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/unique?dryRun=All"
+        body: { metadata: { finalizers: [shop.example.com/late] } }
+        until: { status: 403, atMost: 10s }
     - name: blind
       request:
         as: admin

@@ -29,8 +29,8 @@ CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 KEEPS = "x-kubernetes-preserve-unknown-fields"
 EMBEDDED = "x-kubernetes-embedded-resource"
 INT_OR_STRING = "x-kubernetes-int-or-string"
-SCALARS = {"string": ["text"], "integer": [1], "number": [1.5], "boolean": [True]}
-TYPES = {"string": [str], "integer": [int], "number": [int, float], "boolean": [bool], "object": [dict], "array": [list]}
+SCALARS: dict[str, list[Any]] = {"string": ["text"], "integer": [1], "number": [1.5], "boolean": [True]}
+TYPES: dict[str, list[type]] = {"string": [str], "integer": [int], "number": [int, float], "boolean": [bool], "object": [dict], "array": [list]}
 MAX_ATTEMPTS = 300
 
 
@@ -194,7 +194,7 @@ def main() -> None:
     if len(sys.argv) not in (3, 4):
         sys.exit(__doc__)
     kab = sys.argv[1]
-    charts = {"earlier": Path(path) for path in sys.argv[3:]} | {"current": CHART}
+    charts = {"earlier": Path(sys.argv[3]), "current": CHART} if len(sys.argv) == 4 else {"current": CHART}
     releases = defaultdict(list)
     for file in sorted(Path(sys.argv[2]).glob("*/*/*.json"), key=lambda file: [int(part) for part in re.findall(r"\d+", file.parent.name)]):
         releases[file.parent.parent.name, file.name].append(file)

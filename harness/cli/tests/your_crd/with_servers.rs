@@ -74,6 +74,9 @@ fn a_small_quota_and_a_role_for_all_accounts_are_findings() {
         assert!(page.contains(text), "{text}");
     }
     assert!(!page.contains("too small"));
+    assert!(
+        sandbox.read("your-crd-etcd/report.md").contains("| Its share of the limit of 1.5 MiB | ✓")
+    );
     assert!(sandbox.read("calculator.html").contains("case-form"));
     assert!(sandbox.read("your-crd-etcd/report.md").contains(&format!("--crd {scenario}")));
 
@@ -100,6 +103,9 @@ fn objects_that_are_much_smaller_than_the_sample_pass_nothing() {
     }
     let record: Value = serde_json::from_str(&sandbox.read("your-crd-etcd/record.json")).unwrap();
     assert_eq!([0, 1].map(|claim| &record["verdicts"][claim]["verdict"]), ["inconclusive"; 2]);
+    let report = sandbox.read("your-crd-etcd/report.md");
+    let share = report.lines().find(|line| line.starts_with("| Share of your quota")).unwrap();
+    assert!(!share.contains('✓'), "{share}");
 }
 
 #[needs(nightly)]

@@ -5,11 +5,11 @@ use kab_evidence::credentials::{FINGERPRINT, is_fingerprint};
 use kab_evidence::record::{CellRecord, Tally};
 use kab_scenario::model::picture::TableRow;
 use kab_scenario::model::remedy_of;
-use kab_verdict::CellMeasurements;
 use kab_verdict::errors::Timed;
 use kab_verdict::number::Number;
 use kab_verdict::tone::Tone;
 use kab_verdict::value::grouped;
+use kab_verdict::{CellMeasurements, sample};
 use serde::{Deserialize, Serialize};
 
 use super::Shown;
@@ -109,10 +109,12 @@ fn read(row: &TableRow, value: &str, measured: &CellMeasurements) -> Option<Step
         let detail = Vec::from_iter(extremes(&number).into_iter().chain(errors)).join(", ");
         Some(Found { text: rough(&number), detail, number: number.value, ..Found::default() })
     })?;
+    // Objects that are too small can make any number look better.
+    let is_flattered = found.number.is_some() && sample::too_small_in(measured).is_some();
     let tone = match row.harm.as_deref().and_then(|harm| found.is(harm)) {
         Some(true) => Tone::Bad,
-        Some(false) => Tone::Good,
-        None => Tone::Neutral,
+        Some(false) if !is_flattered => Tone::Good,
+        _ => Tone::Neutral,
     };
     let words = row.words.get(&found.detail).or_else(|| row.words.get(&found.text));
     let cell = StepCell { text: words.cloned().unwrap_or(found.text), detail: found.detail, tone };

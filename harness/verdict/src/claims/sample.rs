@@ -3,7 +3,12 @@
 use kab_evidence::record::RunRecord;
 use kab_evidence::results::{SampleCopy, SeedResults};
 
+use crate::measure::measurements::CellMeasurements;
 use crate::values::value::bytes;
+
+pub fn too_small_in(cell: &CellMeasurements) -> Option<SampleCopy> {
+    cell.steps.iter().filter_map(|step| step.sample).find(|copy| copy.is_too_small())
+}
 
 /// Returns both sizes, as a clause.
 pub fn shortfall(copy: SampleCopy) -> String {

@@ -6,7 +6,7 @@ use crate::measure::measurements::CellMeasurements;
 use crate::values::value::Value;
 
 pub(super) fn of(cell: &CellMeasurements, reading: &Reading<'_>) -> Option<BlindSpot> {
-    let copy = cell.steps.iter().filter_map(|step| step.sample).find(|copy| copy.is_too_small())?;
+    let copy = sample::too_small_in(cell)?;
     let depends_on_size =
         matches!(reading.value, Value::Bytes(_) | Value::Duration(_) | Value::PerSecond(_))
             || reading.name.split('.').any(|part| part == "memory");

@@ -16,7 +16,7 @@ import yaml  # type: ignore[import-untyped, unused-ignore]
 RELEASES = ["4f2b9ad", "e29a8d0", "cfd0910", "2e1251f", "bd88970", "54ab5b6", "88e403d", "b30c954", "7b0e218", "4f9742b"]
 FOLDER = Path(__file__).resolve().parent
 # These name a cluster or a file that only the reader has.
-NEEDS_SETUP = re.compile(r"--context|--lab|--kind-config|--operator \.|my-scenario")
+NEEDS_SETUP = re.compile(r"--context|--lab|--kind-config|--operator \.|my-scenario|--crd certificates")
 COMMAND = re.compile(r"^(?:(?:cargo )?kab run|just run-scenario) ([^#\n]*)", re.MULTILINE)
 EXAMPLE = re.compile(r"^```yaml \S.*?^```\n", re.MULTILINE | re.DOTALL)
 AMOUNT = re.compile(r"[0-9.]+[a-zA-Z/]{0,4}")

@@ -86,9 +86,11 @@ fn the_check_stops_the_export_until_the_versions_are_in_order(
     shell.succeeds("grep nnn depots.shop.example.com.v1.json");
 
     let note = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/note";
+    // Kubernetes rejects versions with different schemas if all have the same selectable fields.
+    let selectable = "/spec/versions/0/selectableFields";
     let removal = format!(
         "kubectl patch crd depots.shop.example.com --type json -p '{}'",
-        json!([{ "op": "remove", "path": note }])
+        json!([{ "op": "remove", "path": note }, { "op": "remove", "path": selectable }])
     );
     shell.follow_advice(&shell.fails(&removal, "keep-fields"));
     shell.succeeds(&removal);
@@ -154,7 +156,7 @@ fn the_procedure_moves_all_data_into_postgresql_and_notices_a_difference() {
     shell.fails(load, "already exists");
     sql("UPDATE objects SET object = jsonb_set(object, '{spec,quantity}', '9223372036854775806') WHERE path LIKE '%/first';
         DELETE FROM objects WHERE path LIKE '%/main'");
-    shell.fails(compare, "differ: [('Order', 'tenant-1', 'first'), ('Depot', None, 'main')]");
+    shell.fails(compare, "differ: [('Depot', None, 'main'), ('Order', 'tenant-1', 'first')]");
 
     shell.succeeds(allow);
     shell.await_success(probe, "");

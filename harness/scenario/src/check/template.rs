@@ -11,7 +11,7 @@ use crate::condition::rules::Rules;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::suggestion;
 use crate::model::placeholder::{Bounds, Form, Piece, form, pieces};
-use crate::model::{Entity, OpKind, Outline, Resource, Size, Spec, Verb};
+use crate::model::{Entity, Outline, Resource, Size, Spec, Verb};
 use crate::parse::tree::{Data, KeyedNode, Node};
 
 /// Pointer to the template. The status can also be directly below [`ENTITY`].
@@ -168,11 +168,10 @@ struct Sampler<'a> {
 
 /// Returns the size of `{text}` in each step that writes `resource`.
 fn text_sizes(spec: &Spec, resource: Resource) -> Vec<u64> {
-    let is_write = |(kind, weight): (&OpKind, &u32)| *weight > 0 && kind.is_write();
     let payloads = spec.steps.iter().filter_map(|step| match &step.verb {
         Verb::Seed(seed) if seed.resource == resource => Some(&seed.payload),
         Verb::Load(load) if load.traffic.resource == resource => {
-            load.traffic.mix.iter().any(is_write).then_some(&load.traffic.payload)
+            load.traffic.has_writes().then_some(&load.traffic.payload)
         }
         Verb::Search(search) if resource.is_entity() => Some(&search.load.payload),
         _ => None,

@@ -1,7 +1,7 @@
 //! Warns of writes whose events the watchers may not receive. A claim about events then covers only a part of the writes, or none.
 
 use crate::diagnostic::problem::Problem;
-use crate::model::{OpKind, Provider, Resource, Spec, Step, Subscribe, Verb};
+use crate::model::{Provider, Resource, Spec, Step, Subscribe, Verb};
 use crate::parse::tree::Node;
 
 pub fn warnings(root: &Node, spec: &Spec) -> Vec<Problem> {
@@ -79,10 +79,9 @@ struct Writes<'a> {
 }
 
 fn writes(step: &Step) -> Option<Writes<'_>> {
-    let is_write = |(kind, weight): (&OpKind, &u32)| *weight > 0 && kind.is_write();
     let (resource, tenants) = match &step.verb {
         Verb::Seed(seed) => (seed.resource, seed.namespaces),
-        Verb::Load(load) if load.traffic.mix.iter().any(is_write) => {
+        Verb::Load(load) if load.traffic.has_writes() => {
             (load.traffic.resource, load.traffic.namespaces)
         }
         _ => return None,

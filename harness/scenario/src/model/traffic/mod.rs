@@ -150,6 +150,12 @@ pub struct Traffic {
     pub namespaces: Option<u32>,
 }
 
+impl Traffic {
+    pub(crate) fn has_writes(&self) -> bool {
+        self.mix.iter().any(|(kind, weight)| *weight > 0 && kind.is_write())
+    }
+}
+
 /// The copies that single requests are for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]

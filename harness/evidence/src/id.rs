@@ -7,8 +7,7 @@ use std::str::FromStr;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The annotation with the id of the operation that last wrote an object.
-pub const OP_ANNOTATION: &str = "kab.dev/op";
+pub use kab_terms::OP_ANNOTATION;
 
 /// The header that carries the id between processes: W3C Trace Context, so
 /// that the API server's own spans can be joined by the same id.

@@ -10,6 +10,9 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+/// The annotation with the id of the operation that last wrote an object.
+pub const OP_ANNOTATION: &str = "kab.dev/op";
+
 /// The second API server of `cluster.aggregated`, and its etcd.
 pub const AGGREGATED_APISERVER: &str = "apiextensions-apiserver";
 pub const AGGREGATED_ETCD: &str = "apiextensions-etcd";

@@ -1,18 +1,17 @@
 //! The parts of an object that a scenario copies from a sample: its content, status, labels and annotations.
 
+use kab_terms::OP_ANNOTATION;
 use serde_json::{Map, Value};
 
 /// The annotation in which `kubectl apply` repeats the whole object.
 pub const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
-
-/// kab writes this annotation anew for each request.
-const OP_ANNOTATION: &str = "kab.dev/op";
 
 /// Returns the labels and annotations of `object`, as far as it has any.
 pub(crate) fn copied_metadata(object: &Value) -> Map<String, Value> {
     let mut metadata = Map::new();
     for key in ["labels", "annotations"] {
         let mut entries = object["metadata"][key].as_object().cloned().unwrap_or_default();
+        // kab writes this annotation anew for each request.
         entries.shift_remove(OP_ANNOTATION);
         if !entries.is_empty() {
             metadata.insert(key.to_owned(), entries.into());

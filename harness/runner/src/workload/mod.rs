@@ -85,10 +85,11 @@ impl Workload {
     /// Returns the names of the entities of the step `name` that a single request has deleted, and no load.
     pub fn deleted_by_request_of(&self, name: &str) -> Vec<String> {
         let prefix = kab_load::payload::prefix(name, self.seed);
-        let by_loads = locked(&self.deleted).get(name).cloned().unwrap_or_default();
+        let deleted = locked(&self.deleted);
+        let by_load = |index: u64| deleted.get(name).is_some_and(|all| all.contains(&index));
         let is_of_step = |object: &&String| {
             let index = object.strip_prefix(&prefix).and_then(|index| index.parse().ok());
-            index.is_some_and(|index| !by_loads.contains(&index))
+            index.is_some_and(|index| !by_load(index))
         };
         locked(&self.deleted_by_request).iter().filter(is_of_step).cloned().collect()
     }

@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_that_nobody_could_use_may_change() {
+    fn a_version_that_no_client_could_use_may_change() {
         for (was_served, is_served, stored, expected) in [
             (true, true, "v1", (1, 1)),
             (false, false, "v1", (0, 0)),

@@ -16,7 +16,8 @@ fn texts<'a>(svg: &'a str, tag: &str) -> Vec<&'a str> {
 fn strokes(svg: &str) -> usize {
     svg.lines()
         .filter(|line| line.contains("stroke=\"var(--s1)"))
-        .flat_map(|line| line.matches('M'))
+        .flat_map(|line| line.split(" d=\"").skip(1))
+        .flat_map(|rest| rest.split('"').next().unwrap().matches('m'))
         .count()
 }
 

@@ -17,6 +17,7 @@ mod lines;
 mod memory;
 mod operations;
 mod overtime;
+mod path;
 mod percentiles;
 mod scale;
 mod segments;

@@ -6,6 +6,7 @@
 use plotters::coord::Shift;
 use plotters::prelude::*;
 
+use super::path::{self, Point, parse_points};
 use super::{Drawing, Size, VARIABLES};
 
 /// Drawing units per pixel. plotters has only integer coordinates, which would make curves jagged.
@@ -37,8 +38,9 @@ struct Element<'a> {
     tag: &'a str,
     /// Attributes that a group can hold.
     style: String,
-    /// The other attributes, or the data of a path.
+    /// The other attributes. A path uses `points` instead.
     geometry: String,
+    points: Vec<Point>,
     content: String,
 }
 
@@ -61,29 +63,26 @@ fn elements(svg: &str) -> Vec<Element<'_>> {
         }
         let colour = ["fill", "stroke"].iter().find_map(|key| get(key)?.strip_prefix('#'))?;
         let variable = VARIABLES.get(usize::from_str_radix(colour, 16).ok()?)?;
-        let (tag, geometry, more) = match tag {
-            "polyline" => ("path", format!("M{}", get("points")?), keep(&["stroke-width"])),
+        let point = |x: &str, y: &str| Some((get(x)?.parse().ok()?, get(y)?.parse().ok()?));
+        let (tag, points, more) = match tag {
+            "polyline" => ("path", parse_points(get("points")?)?, keep(&["stroke-width"])),
             "line" => {
-                let data = format!("M{},{} {},{}", get("x1")?, get("y1")?, get("x2")?, get("y2")?);
-                ("path", data, keep(&["stroke-width"]))
+                ("path", vec![point("x1", "y1")?, point("x2", "y2")?], keep(&["stroke-width"]))
             }
             "circle" if hover.is_empty() => {
                 let width = 2 * get("r")?.parse::<u32>().ok()?;
                 let round = format!(r#" stroke-width="{width}" stroke-linecap="round""#);
-                ("path", format!("M{},{}h0", get("cx")?, get("cy")?), round)
+                ("path", vec![point("cx", "cy")?; 2], round)
             }
-            _ => {
-                let geometry =
-                    keep(&["x", "y", "dy", "width", "height", "cx", "cy", "r", "points"]);
-                (tag, geometry, keep(&["text-anchor", "font-weight"]))
-            }
+            _ => (tag, Vec::new(), keep(&["text-anchor", "font-weight"])),
         };
+        let geometry = keep(&["x", "y", "dy", "width", "height", "cx", "cy", "r", "points"]);
         let paint = if tag == "path" { "stroke" } else { "fill" };
         let mut style = format!(r#" {paint}="var(--{variable})"{more}"#);
         style.extend(
             get("opacity").filter(|o| *o != "1").map(|o| format!(r#" {paint}-opacity="{o}""#)),
         );
-        Some(Element { tag, style, geometry, content: text + &hover })
+        Some(Element { tag, style, geometry, points, content: text + &hover })
     });
     elements.collect()
 }
@@ -101,9 +100,12 @@ fn parse_attributes(text: &str) -> Vec<(&str, &str)> {
 /// Serializes `elements`. Consecutive ones with the same style share a group, and their lines and dots share a path.
 fn minified(elements: &[Element<'_>]) -> String {
     let write = |run: &[Element<'_>], style: &str| {
-        let Element { tag, content, .. } = &run[0];
-        let geometry: String = run.iter().map(|element| &*element.geometry).collect();
-        let geometry = if *tag == "path" { format!(r#" d="{geometry}""#) } else { geometry };
+        let Element { tag, content, geometry, .. } = &run[0];
+        let geometry = if *tag == "path" {
+            format!(r#" d="{}""#, path::data(run.iter().map(|element| element.points.as_slice())))
+        } else {
+            geometry.clone()
+        };
         let end = if content.is_empty() { "/>".to_owned() } else { format!(">{content}</{tag}>") };
         format!("<{tag}{style}{geometry}{end}")
     };

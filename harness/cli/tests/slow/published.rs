@@ -83,7 +83,9 @@ fn the_readme_shows_what_is_published() {
     // The README has that list with links.
     let answer = answer.split_once("\n\nUse a database if").unwrap().0;
     let matrix: Value = serde_json::from_str(&read("reports/published/matrix.json")).unwrap();
-    shows("answer", &format!("{answer}\n"));
+    let sizes = &article[article.find("| Objects |").unwrap()..];
+    let sizes = sizes.split_once("\n\nKubernetes itself").unwrap().0.replace("](../../", "](");
+    shows("answer", &format!("{answer}\n\n{sizes}\n"));
     for gap in ["not tested", "failed a check"] {
         assert!(!backends_table(&published).contains(gap));
     }

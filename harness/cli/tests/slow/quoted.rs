@@ -124,17 +124,12 @@ fn each_result_in_words_is_still_the_published_one() {
 }
 
 #[test]
-fn the_article_explains_the_limit_with_the_memory_of_its_runs() {
-    let article = read("reports/published/README.md");
-    for words in ["more than 1 GB before the crash", "more than 2 GB"] {
-        assert!(article.contains(words), "the article no longer says {words:?}");
-    }
-    for name in ["budgets-flat", "budgets-orders"] {
-        let run = run(&format!("sizes/{name}")).evaluated_by(|stored| stored.evaluation);
-        let [before, after] = ["write.server.memory.peak", "again.server.memory.peak"]
-            .map(|path| Number::at(path, &run.cells[0]).unwrap().value.unwrap());
-        assert!(before > 1e9 && after > 2e9, "{name}: {before}, {after}");
-    }
+fn the_answer_quotes_the_published_rate_of_creates() {
+    let report = read("reports/published/write-throughput/report.md");
+    let (_, headline) = report.split_once("(a problem only below 100/s): **").unwrap();
+    let (rate, _) = headline.split_once("/s").unwrap();
+    let words = format!("accepted {rate} creates per second");
+    assert!(read("README.md").contains(&words), "the answer in needs.yaml must say {words:?}");
 }
 
 #[test]
@@ -147,7 +142,10 @@ fn the_main_figures_are_from_several_rounds_of_a_commit_without_changes() {
         ("published/end-users", 3),
         ("published/references", 3),
         ("published/retention", 3),
+        ("size-limits/flat-4gb", 3),
         ("size-limits/flat-16gb", 3),
+        ("size-limits/orders-4gb", 3),
+        ("size-limits/orders-16gb", 3),
         ("sizes/budgets-flat", 3),
         ("sizes/budgets-orders", 3),
         ("sizes/budgets-flat-streamed", 3),

@@ -3,42 +3,22 @@
 # For each file: words in it, a folder in reports/, and a claim that must have this verdict in some matrix cell, in all rounds.
 verdicts:
   harness/report/src/needs/needs.yaml:
-    - words: With three times as many, those LISTs
-      run: sizes/budgets-flat-tripled
+    - words: tens of thousands of small objects on an API server with 4 GB
+      run: size-limits/flat-4gb
       claim: it-recovers
-      verdict: refuted
-    - words: With three times as many, those LISTs
-      run: sizes/budgets-orders-tripled
-      claim: it-recovers
-      verdict: refuted
-    - words: With 16 GB, it recovered with 300,000 records
+      verdict: confirmed
+    - words: a few hundred thousand with 16 GB
       run: size-limits/flat-16gb
       claim: it-recovers
       verdict: confirmed
-    - words: but not with 450,000
-      run: size-limits/flat-16gb-more
-      claim: it-recovers
-      verdict: refuted
-    - words: recovered with 54,000 flat records
-      run: sizes/budgets-flat
-      claim: memory-suffices
+    - words: to last for 15 minutes is 25 writes per second
+      run: published/design-size-replicated
+      claim: the-load-is-carried
       verdict: confirmed
-    - words: 9,000 orders with 20 lines
-      run: sizes/budgets-orders
-      claim: memory-suffices
-      verdict: confirmed
-    - words: with 4 GB recovered
-      run: sizes/budgets-flat
-      claim: it-recovers
-      verdict: confirmed
-    - words: with 4 GB recovered
-      run: sizes/budgets-orders
-      claim: it-recovers
-      verdict: confirmed
-    - words: It survived those 162,000 records
-      run: sizes/budgets-flat-streamed
-      claim: it-recovers
-      verdict: confirmed
+    - words: to last for 15 minutes is 25 writes per second
+      run: published/design-size
+      claim: the-load-is-carried
+      verdict: inconclusive
     - words: updates can still fill etcd
       run: published/etcd-quota-brownout
       claim: updates-bypass-the-limits
@@ -163,6 +143,10 @@ verdicts:
       claim: memory-levels-off
       verdict: refuted
   harness/report/src/article/article.yaml:
+    - words: also survived the 450,000 records
+      run: size-limits/flat-16gb-more-streamed
+      claim: it-recovers
+      verdict: confirmed
     - words: it carried 25 writes per second
       run: published/design-size-replicated
       claim: the-load-is-carried

@@ -55,21 +55,19 @@ sections:
           An application can keep its data in Kubernetes custom resources, and then needs no database and no message broker. Should it? We built such an
           application, overloaded and crashed it with our test tool kab, and compared it with PostgreSQL.
       - show: answer
-      - sizes:
-          title: Peak memory of the API server
-          legend: ["After a crash, with LISTs", "After a crash, with streamed lists", At rest]
-          objects: Records of 0.3 kB
-          note: >-
-            Ten clients watch all records. Each dot is the median of three rounds, and the cross is one run. The lines are kab's predictions
-            at rest and with LISTs.
-      - text: >-
-          Each test ran Kubernetes {version} on one machine with {cores} CPU cores. The chart and its numbers come from [kab's published runs of these sizes](../../reports/budgets.md#the-sizes-that-we-ran).
-          An empty API server uses 0.3 GB, and each small object adds about 13 kB, most of it for metadata and as room for garbage. So with 54,000 records, the server used more than 1 GB before the crash,
-          and more than 2 GB while all watchers loaded them again.
+      - text: |-
+          | Objects | Memory of the API server | Recovered from a crash | Ran out of memory | Plan with at most |
+          |---|---:|---:|---:|---:|
+          | Flat records of 0.3 kB | 4 GB | 70,000 | 100,000 | **51,000** |
+          | Flat records of 0.3 kB | 16 GB | 300,000 | 450,000 | **220,000** |
+          | Orders with 20 lines, 3 kB | 4 GB | 15,000 | 22,000 | **11,000** |
+          | Orders with 20 lines, 3 kB | 16 GB | 70,000 | 100,000 | **49,000** |
+
+          [These runs](../../reports/budgets.md#the-sizes-that-we-ran) had two CPU cores, 5 writes per second, and 10 watchers that reload with one LIST each. A priority level let the API server answer only a few LISTs at a time. The last column is the most to which kab's calculator says "Yes", which leaves a third of the memory free. etcd's quota can be a lower limit on a managed cluster.
       - text: >-
           Kubernetes itself [advises against this](https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/):
           “Avoid using a Custom Resource as data storage for application, end user, or monitoring data.” This article shows why, and when you can do it anyway.
-          If you already know your numbers, go to [the calculator](#case).
+          Our tests ran Kubernetes {version} on one machine with {cores} CPU cores. If you already know your numbers, go to [the calculator](#case).
       - show: contents
 
   - id: gain
@@ -183,7 +181,8 @@ sections:
       - text: >-
           **What to do.** Give these requests a *priority level* in Kubernetes' API Priority and Fairness, which lets the API server run only a few of them at a time. With it, the server survived, as the picture shows,
           but you must still keep to the limit at the top of this page. The server also survived if all clients streamed the objects, as Kubernetes' Go client does since version 1.35, instead of loading them in one response.
-          Do not rely on that alone, because clients can fall back to the old way while the server starts.
+          Do not rely on that alone, because clients can fall back to the old way while the server starts. With streamed lists, the server with 16 GB also survived the 450,000 records
+          of the first table, but its watchers needed over four minutes to catch up.
       - if: [missed]
         text: >-
           A watch is also no message queue. [A subscriber that was offline during a restart](watch-is-not-a-log/report.md) got the current objects, but missed the deletes and updates in between.

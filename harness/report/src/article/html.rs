@@ -1,7 +1,7 @@
 //! Renders the article as `index.html`, with its charts, styles and the calculator inline.
 
 use askama::Template;
-use pulldown_cmark::{Event, Parser, Tag};
+use pulldown_cmark::{Event, Options, Parser, Tag};
 
 use super::{Article, Block, Section};
 use crate::matrix::{Matrix, calculator};
@@ -38,7 +38,7 @@ pub(super) fn html(article: &Article<'_>) -> Result<String, ReportError> {
 }
 
 fn from_markdown(text: &str) -> String {
-    let events = Parser::new(text).map(|mut event| {
+    let events = Parser::new_ext(text, Options::ENABLE_TABLES).map(|mut event| {
         if let Event::Start(Tag::Link { dest_url, .. }) = &mut event {
             *dest_url = html_page(dest_url).into();
         }

@@ -4,7 +4,6 @@
 mod figures;
 mod html;
 mod markdown;
-mod sizes;
 mod source;
 #[cfg(test)]
 mod tests;
@@ -156,7 +155,6 @@ fn block<'a>(
             };
             Block::Chart("backends.svg", Box::new(figure))
         }
-        Content::Sizes(texts) => Block::Chart("sizes.svg", Box::new(sizes::figure(texts)?)),
         Content::Show(Generated::Contents) => Block::Contents,
         Content::Show(Generated::Answer) => Block::Answer(matrix.answer()),
         Content::Show(Generated::UnmetNeeds) => {

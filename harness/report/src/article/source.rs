@@ -75,19 +75,7 @@ pub(super) enum Content {
         of: Vec<String>,
         groups: Vec<SpeedGroup>,
     },
-    Sizes(SizesChart),
     Show(Generated),
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct SizesChart {
-    pub title: String,
-    /// After a crash with LISTs, after one with streamed lists, and at rest.
-    pub legend: [String; 3],
-    /// The title of the horizontal axis.
-    pub objects: String,
-    pub note: String,
 }
 
 #[derive(Deserialize)]

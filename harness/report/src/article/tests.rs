@@ -49,8 +49,8 @@ fn the_figures_are_those_of_the_runs_and_no_link_leaves_a_folder_outside_the_rep
 #[test]
 fn the_answer_has_paragraphs_and_each_panel_of_a_picture_names_its_number() {
     let [markdown, html]: [String; 2] = pages(|_| ()).try_into().unwrap();
-    assert!(markdown.contains("load them again.\n\nIn kab"));
-    assert!(html.contains("load them again.</p><p>In kab"));
+    assert!(markdown.contains("writes per second.\n\nUse a database"));
+    assert!(html.contains("writes per second.</p><p>Use a database"));
     assert!(html.contains("✓ kills for lack of memory after one crash: 0"));
     assert!(html.contains("Memory of the API server highest point: "));
 }
@@ -69,9 +69,10 @@ fn another_answer_or_a_missing_family_gets_no_article() {
 }
 
 #[test]
-fn the_article_has_its_dates_its_chart_and_a_link_to_each_section() {
+fn the_article_has_its_dates_its_table_and_a_link_to_each_section() {
     let [markdown, html]: [String; 2] = pages(|_| ()).try_into().unwrap();
-    assert!(markdown.contains("with runs from 202") && markdown.contains("](sizes.svg)"));
+    assert!(markdown.contains("with runs from 202") && markdown.contains("\n| Flat records"));
+    assert!(html.contains("<tr><td>Flat records"));
     assert!(
         markdown.contains("- [A database, or custom resources?](#a-database-or-custom-resources)")
     );

@@ -28,10 +28,10 @@ answers:
     reason: Custom resources met each need below.
   managed: "On a managed cluster (EKS, GKE, AKS), use a database if you need {needs}."
   # Only if each need that concerns all applications is met.
-  suited: |-
-    Custom resources can hold tens of thousands of small objects, with a few writes per second. The limit is the API server's memory after a crash, because all clients that watch the objects then load them again.
-    In kab's published tests, an API server with 4 GB recovered with 54,000 flat records of 0.3 kB, while each client reloaded them in one LIST request. With three times as many, those LISTs made it run out of memory. It survived those 162,000 records if the clients used streamed lists, but they needed about four minutes to catch up. Kubernetes' Go client streams by default, but it can fall back to a LIST, so plan with the lower number. With 16 GB, it recovered with 300,000 records and LISTs, but not with 450,000.
-    Larger objects lower the limit: 9,000 orders with 20 lines each needed nearly as much memory as those 54,000 records. These tests had 10 watchers and 5 writes per second, and the server answered only a few lists at a time, as our recommended design sets it up. Storage is a second limit, because the 54,000 records needed 83 MB in etcd, and some plans of managed clusters allow only 55 to 400 MB.
+  suited: >-
+    In kab's published tests, custom resources held tens of thousands of small objects on an API server with 4 GB, and a few hundred thousand with 16 GB.
+    The limit is the recovery from a crash, when all clients that watch the objects load them again: the API server then runs out of memory, or their requests time out.
+    On two CPU cores, it accepted 400 creates per second for a few seconds, but the most that we have shown to last for 15 minutes is 25 writes per second.
 
 backends:
   systems: [naive, hardened, conventional]

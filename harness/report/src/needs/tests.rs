@@ -260,8 +260,11 @@ fn the_answer_follows_the_verdicts_up_to_no() {
     assert_eq!(with("queries", None).0, "Not known yet.");
     let (verdict, reason, first) = with("transactions", Some(false));
     assert_eq!((verdict.as_str(), first), ("Only for some applications.", "transactions"));
-    assert!(reason.contains("these: transactions.") && reason.contains("can hold"), "{reason}");
-    assert!(!with("durability", None).1.contains("can hold"));
+    assert!(
+        reason.contains("these: transactions.") && reason.contains("resources held"),
+        "{reason}"
+    );
+    assert!(!with("durability", None).1.contains("resources held"));
     let (verdict, _, first) = with("durability", Some(false));
     assert_eq!((verdict.as_str(), first), ("No.", "durability"));
 }

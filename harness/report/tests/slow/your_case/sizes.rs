@@ -31,12 +31,11 @@ fn published_runs() -> Vec<Run> {
     for (suite, max_time_ratio) in SUITES {
         for member in list_suite(suite).unwrap() {
             let folder = root().join("reports").join(suite).join(&member.name);
-            let Some(data) = RunData::read_published(&folder).unwrap() else { continue };
+            let data = RunData::read_published(&folder).unwrap().expect(&member.name);
             let evaluation = data.evaluated_by(|stored| stored.evaluation);
             runs.push(Run { name: member.name, max_time_ratio, evaluation });
         }
     }
-    assert!(runs.len() >= 12);
     runs
 }
 
@@ -95,6 +94,42 @@ fn no_size_that_failed_gets_a_yes_and_none_that_recovered_a_no() {
     }
     assert!(runs.iter().any(|run| !run.has_recovered()));
     assert!(answers.iter().any(|answer| answer.verdict.starts_with("Yes")));
+}
+
+/// The article's table is written by hand.
+#[needs(chromium)]
+#[test]
+fn the_table_of_the_answer_has_the_sizes_of_the_runs_and_of_the_calculator() {
+    let rows = [
+        ("Flat records of 0.3 kB", "one short text", "flat", 4),
+        ("Flat records of 0.3 kB", "one short text", "flat", 16),
+        ("Orders with 20 lines, 3 kB", "order with 20 lines", "orders", 4),
+        ("Orders with 20 lines, 3 kB", "order with 20 lines", "orders", 16),
+    ];
+    let model = CostModel::published();
+    let inputs = rows.map(|(_, preset, _, memory)| {
+        let sample = model.objects.samples.iter().find(|sample| sample.name == preset).unwrap();
+        let Shape { bytes, fields, structure } = sample.shape;
+        json!({
+            "objects": 1_000_000, "size": format!("{bytes} B"), "fields": fields,
+            "structure": format!("{}-{}-{}", structure.maps, structure.managed_keys, structure.managed_bytes),
+            "writes": 5, "subscribers": 10, "queued": true, "memory": memory,
+        })
+    });
+    let (answers, _) = answers_of(&root().join("reports/published/index.html"), &inputs);
+    let runs = published_runs();
+    let article = std::fs::read_to_string(root().join("reports/published/README.md")).unwrap();
+    for ((title, _, member, memory), answer) in rows.iter().zip(answers) {
+        let [recovered, failed] = ["", "-more"].map(|suffix| {
+            runs.iter().find(|run| run.name == format!("{member}-{memory}gb{suffix}")).unwrap()
+        });
+        assert!(recovered.has_recovered() && failed.measured("server.memory.kills") > 0.0);
+        let [recovered, failed] =
+            [recovered, failed].map(|run| format!("{},000", run.workload().objects / 1000.0));
+        let planned = answer.would_fit.split_once("up to ").unwrap().1.split(' ').next().unwrap();
+        let row = format!("| {title} | {memory} GB | {recovered} | {failed} | **{planned}** |");
+        assert!(article.contains(&row), "article.yaml must have {row}");
+    }
 }
 
 #[test]

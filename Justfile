@@ -37,3 +37,7 @@ report RUN:
 # Bring all generated files up to date: schemas, tables of the manual, published pages and snapshots.
 regenerate:
     .ci/regenerate
+
+# Build the site in target/site/public, from the README, the manual and the reports.
+site *ARGS:
+    release/site/build.sh {{ARGS}}

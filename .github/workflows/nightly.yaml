@@ -14,7 +14,6 @@ jobs:
   suites:
     runs-on: ubuntu-24.04
     timeout-minutes: 355
-    permissions: { contents: read, issues: write, pages: read }
     outputs: { has-pages: "${{ steps.pages.outcome == 'success' }}" }
     steps:
       - uses: actions/checkout@v5
@@ -58,14 +57,9 @@ jobs:
             minor=$(basename "$(dirname "$module")")
             env PATH=/nonexistent KAB_CACHE="$RUNNER_TEMP/empty" target/release/kab assets --kubernetes "$minor"
           done
-      - name: Check whether the repository has Pages
+      - uses: actions/upload-artifact@v7
         id: pages
         if: always() && hashFiles('night/pages/index.html') != ''
-        continue-on-error: true
-        env: { GH_TOKEN: "${{ github.token }}" }
-        run: test "$(gh api "repos/$GITHUB_REPOSITORY/pages" --jq .build_type)" = workflow
-      - uses: actions/upload-artifact@v7
-        if: always() && steps.pages.outcome == 'success'
         with: { name: pages-local, path: night/pages, retention-days: 1 }
       - if: failure()
         env: { GH_TOKEN: "${{ github.token }}" }
@@ -154,8 +148,6 @@ jobs:
     needs: [suites, nodes-and-consistency]
     if: always() && needs.suites.outputs.has-pages == 'true'
     runs-on: ubuntu-24.04
-    permissions: { contents: read, issues: write, pages: write, id-token: write }
-    environment: { name: github-pages, url: "${{ steps.deploy.outputs.page_url }}" }
     steps:
       - uses: actions/download-artifact@v7
         with: { name: pages-local, path: pages }
@@ -175,10 +167,9 @@ jobs:
           else
             echo '<p>suite:consistency and suite:nodes did not run to their end.</p>' >> pages/index.html
           fi
-      - uses: actions/upload-pages-artifact@v5
-        with: { path: pages }
-      - uses: actions/deploy-pages@v5
-        id: deploy
+      # pages.yaml adds these to the site.
+      - uses: actions/upload-artifact@v7
+        with: { name: nightly-pages, path: pages, retention-days: 90, overwrite: true }
       - uses: actions/checkout@v5
         if: failure()
       - if: failure()

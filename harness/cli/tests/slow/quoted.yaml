@@ -143,6 +143,18 @@ verdicts:
       claim: memory-levels-off
       verdict: refuted
   harness/report/src/article/article.yaml:
+    - words: A DELETE can ignore a finalizer
+      run: consistency/consistency-finalizers
+      claim: a-finalizer-is-ignored
+      verdict: confirmed
+    - words: can acknowledge a create that it never stores
+      run: consistency/lost-creates
+      claim: creates-are-lost
+      verdict: confirmed
+    - words: no other violation of consistency
+      run: consistency/consistency-etcd
+      claim: history-is-violated
+      verdict: refuted
     - words: also survived the 450,000 records
       run: size-limits/flat-16gb-more-streamed
       claim: it-recovers
@@ -151,7 +163,7 @@ verdicts:
       run: published/design-size-replicated
       claim: the-load-is-carried
       verdict: confirmed
-    - words: At 50 writes per second, the run could not decide
+    - words: 50 writes per second, the run could not decide
       run: published/design-size
       claim: the-load-is-carried
       verdict: inconclusive

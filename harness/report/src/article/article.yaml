@@ -180,7 +180,7 @@ sections:
           A second API server does not rule this out. [When we restarted two servers in turn](rolling-restart-storm/report.md), all watchers moved to one of them, and it ran out of memory.
       - text: >-
           **What to do.** Give these requests a *priority level* in Kubernetes' API Priority and Fairness, which lets the API server run only a few of them at a time. With it, the server survived, as the picture shows,
-          but you must still keep to the limit at the top of this page. The server also survived if all clients streamed the objects, as Kubernetes' Go client does since version 1.35, instead of loading them in one response.
+          but you must still keep to the limit at the top of this page. Its price is that three hung clients block all LISTs in that level. The server also survived if all clients streamed the objects, as Kubernetes' Go client does since version 1.35, instead of loading them in one response.
           Do not rely on that alone, because clients can fall back to the old way while the server starts. With streamed lists, the server with 16 GB also survived the 450,000 records
           of the first table, but its watchers needed over four minutes to catch up.
       - if: [missed]
@@ -195,7 +195,6 @@ sections:
       - text: >-
           The original design gives its application an administrator's role in its namespace. [We tried every kind of request](rbac-leak/report.md), and found {admin:own.leaks} permissions that
           the application did not need. A role with only the kinds and verbs that it uses removed all of them.
-      - picture: rbac-leak
       - text: >-
           But a narrow role is not enough. A developer who could deploy in the same namespace [acted as the application, and read its data](indirect-access/report.md).
           And RBAC has no rule such as “only the customer may read this order”. An authorization webhook can require such a filter in a LIST, but managed clusters rarely allow one, and we did not test it.
@@ -214,7 +213,6 @@ sections:
       - text: >-
           [Sixteen clients each read a counter, added one, and wrote it back](conflict-rate/report.md) with a PATCH. The API server acknowledged their writes, but {blind:mergePatch.lost} of {blind:mergePatch.acknowledged} were lost,
           because each client overwrote what others had written since its read.
-      - picture: conflict-rate
       - text: >-
           PostgreSQL lost updates in the same way. The difference is that it can also add to a number in one step, and then it lost none. The API server cannot do that, and it cannot change two objects in one step either.
       - text: >-
@@ -233,6 +231,18 @@ sections:
       - text: >-
           **What to do.** Use a database if a reference must never break. Otherwise, combine the webhook with a controller that waits, and let readers tolerate a missing customer.
 
+  - id: bugs
+    topic: Bugs that we found
+    blocks:
+      - text: |-
+          Most risks above follow from the design of Kubernetes. kab's published tests also found bugs:
+
+          - **Kubernetes has [two races between finalizers and deletes](../../reports/finalizer-races.md).** A DELETE can ignore a finalizer that is added at the same moment, which is known upstream. And the removal of the last finalizer can ignore its resourceVersion, of which we found no report.
+          - **kine on PostgreSQL [can acknowledge a create that it never stores](../../reports/kine-lost-creates.md).** k3s can use kine instead of etcd. We found no report of this.
+          - **The operator framework kopf has [two bugs](../../reports/public-operators.md)** that leave an object unfinished after a crash or a lost response. We found no report of these, either.
+
+          On etcd, we found [no other violation of consistency](../../reports/consistency/consistency-etcd/report.md) while we killed, paused and disconnected servers.
+
   - id: choice
     topic: A database, or custom resources?
     blocks:
@@ -242,8 +252,8 @@ sections:
           **If you need none of them, and the calculator accepts your numbers, start from [the recommended design](../../docs/design.md).** That is a Helm chart and a few rules for your own application, and not one of the three backends above. It has the quota,
           the priority level and the narrow role from this article. In a shared cluster, add the webhook that limits writes.
       - text: >-
-          The speeds above are not those of this design. In [kab's published runs of it](../../reports/design.md#loads-that-we-tested), it carried 25 writes per second with 20 watchers for 15 minutes, on two CPU cores.
-          At 50 writes per second, the run could not decide whether the response times met the objective.
+          The speeds above are not those of this design. In [kab's published runs of it](../../reports/design.md#loads-that-we-tested), it carried 25 writes per second with 20 watchers for 15 minutes, with replicated servers on two CPU cores.
+          With single servers and 50 writes per second, the run could not decide whether the response times met the objective.
       - if: [cascade, restore]
         text: >-
           You also need a backup outside the cluster, because the data do not outlive it. Practise the restore, because [one with kubectl alone lost objects](cluster-loss/report.md).

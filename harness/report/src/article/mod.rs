@@ -10,6 +10,7 @@ mod tests;
 
 use std::path::Path;
 
+use kab_scenario::suite::list_suite;
 use kab_verdict::results::RunResults;
 use pulldown_cmark::{Event, Parser, Tag};
 
@@ -64,13 +65,10 @@ pub(crate) fn title() -> &'static str {
 /// Returns true if the suite has run each family on clusters of its own, and its answer is "Only for some applications".
 /// The article's outline assumes that.
 pub(crate) fn suits(matrix: &Matrix, runs: &[RunResults]) -> bool {
-    let mut blocks = SOURCE.sections.iter().flat_map(|section| &section.blocks);
-    let has_pictures = blocks.all(|block| match &block.content {
-        Content::Picture(run) => picture_of(matrix, run).is_some(),
-        _ => true,
-    });
+    let has_families = list_suite("families")
+        .is_ok_and(|main| main.iter().all(|run| picture_of(matrix, &run.name).is_some()));
     let mut basic_needs = matrix.needs.iter().filter(|need| need.concerns == Concerns::All);
-    has_pictures
+    has_families
         && basic_needs.all(|need| matches!(need.support, Support::Yes | Support::WithRemedy))
         && matrix.needs.iter().any(NeedResult::needs_a_database)
         && runs.iter().all(|run| run.record.conditions.provider != "existing")

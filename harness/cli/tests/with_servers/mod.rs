@@ -5,6 +5,7 @@ mod alerts;
 mod backup;
 mod blocked_cleanup;
 mod chart;
+mod ci_workflow;
 mod conventional;
 mod datastores;
 mod design;

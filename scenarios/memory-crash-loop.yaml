@@ -21,7 +21,7 @@ spec:
     - says: A misconfigured issuer kept creating requests, until the API servers ran out of memory
       url: https://github.com/cert-manager/website/issues/1625
   mitigation: >-
-    Choose a ResourceQuota by the API server's memory, not by etcd's quota. `docs/monitoring.md` has the commands that end a
+    Choose a ResourceQuota by the API server's memory, not by etcd's quota. `docs/oom-killed.md` has the commands that end a
     crash loop.
   impact: outage
   affects: { when: the objects of a kind can grow to a twentieth of the API server's memory }

@@ -51,7 +51,7 @@ def parts_of_manual() -> dict[str, Chapters]:
 
 
 def written_reports() -> Chapters:
-    files = sorted((ROOT / "reports").glob("*.md"), key=lambda file: file.name != "README.md")
+    files = sorted((ROOT / "reports").glob("*.md"), key=lambda file: (file.name != "README.md", file.name))
     titles = [file.read_text(encoding="utf-8").partition("\n")[0].removeprefix("# ") for file in files]
     return {title: f"reports/{file.name}" for title, file in zip(titles, files)}
 

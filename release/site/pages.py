@@ -60,6 +60,10 @@ class Site:
             target = posixpath.join(folder, HTML_NAMES.get(name, name) + ".html")
             # mdBook has replaced the ending of each link to Markdown.
             sources.append(f"{stem}.md")
+        # A report does not know whether the front page of its suite is an article, whose script forwards this anchor.
+        results = posixpath.join(posixpath.dirname(target), "results.html")
+        if target.endswith("/index.html") and ending == "#method" and (self.folder / results).is_file():
+            target = results
         if (self.folder / target).is_file():
             return posixpath.relpath(target, posixpath.dirname(page) or ".") + ending
         source = next((path for path in sources if (self.checkout / path).exists()), None)
@@ -82,7 +86,9 @@ class Site:
         start = re.search(r"<main\b[^>]*(?=>)", text) or re.search(r"<body\b[^>]*(?=>)", text)
         if start is None:
             return text
-        return f"{text[: start.end()]}{search_attributes(page)}>{header}{text[start.end() + 1 :]}"
+        # Pagefind would take the first heading of the page, which in mdBook is the name of the site.
+        content = text[start.end() + 1 :].replace("<h1", '<h1 data-pagefind-meta="title"', 1)
+        return f"{text[: start.end()]}{search_attributes(page)}>{header}{content}"
 
     def finish_pages(self) -> None:
         for file in self.folder.rglob("*.html"):

@@ -207,3 +207,13 @@ fn without_its_webhook_the_version_of_the_sample_is_stored() {
         assert!(spec.get("conversion").is_none(), "{more:?}");
     }
 }
+
+#[test]
+fn a_scenario_that_cannot_be_written_is_named() {
+    let sandbox = Sandbox::new();
+    let out = sandbox.path().join("missing/own.yaml");
+    let crd = "harness/cli/tests/coupons.crd.yaml";
+    let output = sandbox.output(&["init", crd, "--out", out.to_str().unwrap()]);
+    assert_exit(&output, 4);
+    assert!(String::from_utf8_lossy(&output.stderr).contains("missing/own.yaml; choose a folder"));
+}

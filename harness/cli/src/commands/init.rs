@@ -50,7 +50,7 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
             sample.display()
         )));
     }
-    std::fs::write(&file, &draft.text).or_exit(Exit::Environment)?;
+    save(&file, &draft.text)?;
     if let Some(sample) = &draft.sample {
         sample_notes::print(sample, args.operator.is_some());
     }
@@ -374,6 +374,14 @@ fn rendered(problems: &Problems) -> anyhow::Error {
     anyhow::anyhow!("{}", problems.render(problem_style()))
 }
 
+fn save(file: &Path, text: &str) -> Result<(), Failure> {
+    std::fs::write(file, text)
+        .with_context(|| {
+            format!("cannot write {}; choose a folder that exists with `--out`", file.display())
+        })
+        .or_exit(Exit::Environment)
+}
+
 /// Reads the CRD from stdin and saves it, because a scenario refers to its CRD by path.
 fn save_stdin(args: &Init) -> Result<(String, PathBuf), Failure> {
     let text = read(Path::new("/dev/stdin")).or_exit(Exit::Usage)?;
@@ -388,7 +396,7 @@ fn save_stdin(args: &Init) -> Result<(String, PathBuf), Failure> {
             file.display()
         )));
     }
-    std::fs::write(&file, &text).or_exit(Exit::Environment)?;
+    save(&file, &text)?;
     Ok((text, file))
 }
 

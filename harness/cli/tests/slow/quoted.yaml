@@ -11,11 +11,11 @@ verdicts:
       run: size-limits/flat-16gb
       claim: it-recovers
       verdict: confirmed
-    - words: to last for 15 minutes is 25 writes per second
+    - words: it kept up with 25 writes per second
       run: published/design-size-replicated
       claim: the-load-is-carried
       verdict: confirmed
-    - words: to last for 15 minutes is 25 writes per second
+    - words: a test with 50 was inconclusive
       run: published/design-size
       claim: the-load-is-carried
       verdict: inconclusive

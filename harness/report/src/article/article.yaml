@@ -63,7 +63,7 @@ sections:
           | Orders with 20 lines, 3 kB | 4 GB | 15,000 | 22,000 | **11,000** |
           | Orders with 20 lines, 3 kB | 16 GB | 70,000 | 100,000 | **49,000** |
 
-          [These runs](../../reports/budgets.md#the-sizes-that-we-ran) had two CPU cores, 5 writes per second, and 10 watchers that reload with one LIST each. A priority level let the API server answer only a few LISTs at a time. The last column is the most to which kab's calculator says "Yes", which leaves a third of the memory free. etcd's quota can be a lower limit on a managed cluster.
+          [These runs](../../reports/budgets.md#the-sizes-that-we-ran) had two CPU cores, 5 writes per second, and 10 watchers that reload with one LIST each. They used API Priority and Fairness to run only a few LISTs at a time, which you must set up, too. The last column comes from kab's calculator, and leaves a third of the memory free. On a managed cluster, a small quota of etcd can allow fewer objects.
       - text: >-
           Kubernetes itself [advises against this](https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/):
           “Avoid using a Custom Resource as data storage for application, end user, or monitoring data.” This article shows why, and when you can do it anyway.

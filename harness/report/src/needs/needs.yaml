@@ -31,7 +31,7 @@ answers:
   suited: >-
     In kab's published tests, custom resources held tens of thousands of small objects on an API server with 4 GB, and a few hundred thousand with 16 GB.
     The limit is the recovery from a crash, when all clients that watch the objects load them again: the API server then runs out of memory, or their requests time out.
-    On two CPU cores, it accepted 400 creates per second for a few seconds, but the most that we have shown to last for 15 minutes is 25 writes per second.
+    On two CPU cores, it accepted 400 creates per second for a few seconds; in tests of 15 minutes, it kept up with 25 writes per second, and a test with 50 was inconclusive.
 
 backends:
   systems: [naive, hardened, conventional]

@@ -16,6 +16,7 @@ use kab_evidence::oplog::OpRecord;
 use kab_evidence::record::{CellRecord, Conditions, CutShort, RunRecord, RunState, StepRecord};
 use kab_evidence::results::StepResults;
 use kab_lab::progress::Progress;
+use kab_scenario::model::remedy_of;
 
 use crate::sync::locked;
 
@@ -67,6 +68,12 @@ impl Recorder {
         self.update(|record| {
             if let Some(cell) = record.cells.last_mut() {
                 cell.settings.extend(conditions.settings.clone());
+                // A remedy can change the servers, so the report must say which setup a second text describes.
+                if let Some(remedy) = remedy_of(&cell.axes)
+                    && !record.conditions.fidelity.contains(&conditions.fidelity)
+                {
+                    conditions.fidelity.insert_str(0, &format!("With remedy {remedy}: "));
+                }
             }
             match record.resumed.last_mut() {
                 Some(resumption) => {

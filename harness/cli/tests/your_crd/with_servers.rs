@@ -122,6 +122,19 @@ fn writes_that_would_fill_the_memory_in_ten_minutes_are_a_predicted_finding() {
     assert!(sandbox.read("your-crd-load/report.md").contains("ten minutes of writes (predicted)"));
 }
 
+#[test]
+fn a_short_watch_storm_disconnects_all_watchers_and_they_recover() {
+    let sandbox = Sandbox::new();
+    let suite = suite_of(&sandbox, &["your-crd-watches"]);
+    let sets = ["objects=50", "watchers=5", "remedies=[]"];
+    let (tones, _) = run(&sandbox, &suite, &file("crd.yaml"), &sets, 0);
+    assert_eq!(tones, json!(["good"]));
+    let report: Value =
+        serde_json::from_str(&sandbox.read("your-crd-watches/report.json")).unwrap();
+    let watch = &report["measurements"][0]["watch"];
+    assert!(watch["relists"].as_u64().unwrap() >= 5, "{watch}");
+}
+
 #[needs(nightly)]
 #[test]
 fn the_watch_storm_is_decided_without_watchers() {

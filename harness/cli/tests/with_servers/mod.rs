@@ -25,6 +25,7 @@ mod lost_view;
 mod manual;
 mod memory;
 mod must_find;
+mod nightly_recipe;
 mod oldest;
 mod operator;
 mod operator_bugs;

@@ -1,0 +1,56 @@
+//! Runs the script of `docs/nightly-ci.md` for two nights.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use crate::blocks::blocks;
+use crate::common::Sandbox;
+
+const SUITE: &str = "\
+apiVersion: kab.dev/v1alpha1
+kind: Suite
+metadata: { name: shop, summary: Is it stored? }
+spec: { parts: [{ title: Writes, run: [{ scenario: ./stored.yaml }] }] }
+";
+
+const SCENARIO: &str = "\
+apiVersion: kab.dev/v1alpha1
+kind: Scenario
+metadata: { name: stored, summary: Is it stored? }
+spec:
+  question: Is each object stored?
+  headline: { what: stored objects, value: fill.ops.ok, better: higher }
+  systems: [bare]
+  steps: [{ name: fill, seed: { count: 57, resource: configMap } }]
+  claims:
+    - id: all-stored
+      statement: At least 50 objects are stored.
+      confirmed: fill.ops.ok >= 50
+      refuted: fill.ops.ok < 50
+      expect: { bare: confirmed }
+";
+
+/// Returns the exit code of the script.
+fn night(sandbox: &Sandbox, scenario: &str) -> i32 {
+    fs::write(sandbox.path().join("stored.yaml"), scenario).unwrap();
+    let kab = sandbox.kab(&[]);
+    let binaries = Path::new(kab.get_program()).parent().unwrap();
+    let path = format!("{}:{}", binaries.display(), std::env::var("PATH").unwrap());
+    let mut shell = Command::new("bash");
+    shell.args(["-euc", &blocks("nightly-ci.md", "sh")[0].text]).current_dir(sandbox.path());
+    shell.envs(kab.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    let output = shell.env("PATH", path).output().unwrap();
+    eprintln!("{}", String::from_utf8_lossy(&output.stderr));
+    output.status.code().unwrap()
+}
+
+#[test]
+fn the_trend_has_a_green_night_and_a_red_one() {
+    let sandbox = Sandbox::new();
+    fs::write(sandbox.path().join("shop.yaml"), SUITE).unwrap();
+    assert_eq!(night(&sandbox, SCENARIO), 0);
+    assert_eq!(night(&sandbox, &SCENARIO.replace("count: 57", "count: 43")), 1);
+    let page = fs::read_to_string(sandbox.path().join("trends.html")).unwrap();
+    assert!(page.contains(">57<") && page.contains(">43<"), "{page}");
+}

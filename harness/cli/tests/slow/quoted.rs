@@ -290,7 +290,7 @@ fn each_row_of_the_register_has_the_problems_and_the_severity_of_its_runs() {
 #[test]
 fn each_warning_sign_exists() {
     let (alerts, checks) =
-        (read("scenarios/design-monitoring/alerts.yaml"), read("docs/inspect.md"));
+        (read("scenarios/design-monitoring/alerts.yaml"), read("docs/checks.md"));
     let warnings =
         REGISTER.risks.iter().map(|risk| &risk.warning).chain(REGISTER.warnings.values());
     for name in warnings

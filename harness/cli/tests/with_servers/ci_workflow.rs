@@ -32,7 +32,7 @@ fn write_project(folder: &Path) {
     let files = [
         ("PROJECT", "resources: [{ kind: Coupon, api: {}, controller: true }]\n"),
         ("Makefile", "build:\n\tgo build -o bin/manager cmd/main.go\n"),
-        (CRD_FILE, &blocks("your-crd.md", "yaml")[0].text),
+        (CRD_FILE, &blocks("entities.md", "yaml")[0].text),
         ("config/samples/shop_v1_coupon.yaml", sample),
         ("config/default/kustomization.yaml", "namePrefix: shop-\nresources: [roles.yaml]\n"),
         (ROLES_FILE, ROLES),

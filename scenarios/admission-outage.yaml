@@ -39,7 +39,7 @@ spec:
       expect: refuted
   noBaseline: PostgreSQL validates with constraints inside the database, so there is no separate process to kill.
   picture:
-    shows: Creates before and after the only replica of the webhook crashes.
+    shows: Clients create objects before and after the only replica of the webhook crashes.
     note: With CEL rules, there is no webhook that could crash.
     setups:
       - { label: "Webhook, Fail", in: hardened }

@@ -9,14 +9,15 @@ metadata:
   summary: Do your objects, writes and watchers fit a control plane of your size, also after a crash?
 spec:
   question: >-
-    Clients update your number of objects, while others watch them. A full test needs `before=11m`, because
+    Clients update your number of objects, while others watch them. Beside its metadata, each object has a text of `size`, and
+    `records` of 41 bytes each. A full test needs `before=11m`, because
     etcd keeps old versions for up to 10 minutes, and the API server compares its cache with etcd after 5 to 8. Then the only API
     server crashes, and the updates continue. Does etcd stay below its quota, does the API server stay below its memory
     limit, and are all watchers current again in time? The API server starts again within 2 s of
     each kill, and shares its cores with etcd and kab. kab writes the first objects directly into etcd.
   headline: { what: peak memory of the API server, value: server.memory.peak }
   picture:
-    shows: Clients update and watch the objects. Then the only API server crashes.
+    shows: Clients update {parameter:objects} objects at {parameter:writes}, while {parameter:watchers} clients watch them. Then the only API server, which has {parameter:memory}, crashes.
     note: A killed server starts again within 2 s. A kubelet would wait up to five minutes.
     setups: [{ label: The workload, says: "peak memory: {headline}; kills after the crash: {again.server.memory.kills}; watchers that stayed behind: {current.missing}" }]
     timeline:

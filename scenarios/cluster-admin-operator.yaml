@@ -33,7 +33,7 @@ spec:
       managed: true
       system: hardened
   picture:
-    shows: What a thief tries with the application's token or password, and the server's answer.
+    shows: A thief uses the application's token or password, before and after an administrator revokes its access.
     note: The broad role is cluster-admin in one namespace. In PostgreSQL, kab switches to the second role with SET ROLE; a narrow role is tested in the report.
     setups:
       - { label: "Kubernetes, broad role", in: naive }

@@ -30,7 +30,7 @@ spec:
     of: mergePatch.acknowledged
     for: { conventional: blindRow.lost }
   picture:
-    shows: The table shows what happens when 16 writers read one counter, add 1, and write it back.
+    shows: 16 writers each read one counter, add 1, and write it back.
     note: With the backoff, a writer makes 8 attempts with doubling delays. If it gives up, it gets an error, so that update is not lost unnoticed.
     setups:
       - { label: "Kubernetes, no version check" }

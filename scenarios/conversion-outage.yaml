@@ -37,7 +37,7 @@ spec:
       expect: refuted
   noBaseline: PostgreSQL calls no other service to read a row; a view for older clients runs inside the database.
   picture:
-    shows: What still works when a CRD's conversion webhook cannot be reached.
+    shows: A CRD's conversion webhook cannot be reached, while clients read, write and delete.
     setups: [{ label: v1 is stored }, { label: v2 is stored, in: store-preferred-version }]
     steps:
       - { label: Delete an empty namespace, value: earlyGone, harm: works, words: &gone { "404": deleted, "200": hangs } }

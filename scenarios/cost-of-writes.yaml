@@ -13,7 +13,7 @@ spec:
     If the machine cannot handle a rate, the time is that of a successful write at its limit.
   headline: { what: CPU time per write at 400 writes/s, value: at400.cost.cpuPerOp }
   picture:
-    shows: The CPU time of the API server and etcd for one write, at four rates.
+    shows: Clients patch objects of 1 kB at four rates, and kab measures the CPU time of the API server and etcd.
     note: The time includes their idle use.
     setups: [{ label: per write }]
     curve:

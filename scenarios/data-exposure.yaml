@@ -36,7 +36,7 @@ spec:
       set: { cluster.apiserver.audit: metadata }
       where: { encryption: true }
   picture:
-    shows: How often a personal value appears in plain text in the files of the servers.
+    shows: An application stores a personal value and deletes it. kab counts how often the servers' files contain it in plain text.
     note: Both systems log the content of writes here, which neither does by default.
     setups:
       - { label: Kubernetes, in: hardened, where: { encryption: false } }

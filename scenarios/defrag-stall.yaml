@@ -51,7 +51,8 @@ spec:
       managed: provider
       set: { cluster.etcd.members: 3 }
   picture:
-    shows: Each dot is a write, while etcd rewrites its file of 100 MB. A blocked write waits until the end, so later ones wait less.
+    shows: Clients write while etcd rewrites its file of 100 MB.
+    note: Each dot is a write. A blocked write waits until the end, so later ones wait less.
     setups:
       - { label: One etcd member }
       - { label: "Three members, and the API server uses all", in: three-members }

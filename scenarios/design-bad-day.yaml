@@ -14,7 +14,7 @@ spec:
     How many writes and renewals fail, and when are the watchers current again?
   headline: { what: creates and updates that did not succeed, value: write.ops.scheduled - write.ops.ok, of: write.ops.scheduled, better: lower }
   picture:
-    shows: The API server restarts under the load of the recommended design.
+    shows: The API server restarts, while clients write orders at {parameter:writes} and {parameter:watchers} clients watch them.
     note: A single late failure extends the time from the first failure to the last, so see the bars for how many writes failed when.
     setups: [{ label: The recommended design, says: "the watchers were current again after {write.watched.recovery.took}" }]
     timeline:

@@ -14,7 +14,7 @@ spec:
     operation fail or hang, or is the other tenant harmed? The rollback follows the upgrade at once, so no order has data in the new field.
   headline: { what: orders that are missing at the end, value: open.stored.missing }
   picture:
-    shows: What tenants, administrators and controllers do to the recommended design, one after the other.
+    shows: Tenants, administrators and controllers use the recommended design, one after the other.
     setups: [{ label: Result }]
     steps:
       - { label: Add a finalizer to an older order, value: patched, harm: fails }

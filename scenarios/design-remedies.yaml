@@ -17,7 +17,7 @@ spec:
     the same admission; `cascade-delete`, `namespace-deletion` and `schema-evolution-loss` send real ones.
     The limits do not cover frequent updates, which `revision-growth` tests.
   picture:
-    shows: Each provoked problem, without and with the policies, the quota and the priority level.
+    shows: kab provokes each problem twice, without and with the policies, the quota and the priority level.
     note: The CRD and the roles are the same in both columns.
     setups:
       - { label: Without the guards, where: { guards: left out } }

@@ -16,7 +16,7 @@ spec:
     The clients and all servers share one machine and one disk, and no gateway or controller of an application runs.
   headline: { what: "response time of creates and updates, p99", value: write.response.p99 }
   picture:
-    shows: Writes, reads and watchers together for 15 minutes, on Kubernetes with the recommended design.
+    shows: For 15 minutes, clients write orders at {parameter:writes} and read some, while {parameter:watchers} clients watch them.
     note: A dot is the median of a few seconds, and its line ends at the slowest request. The objective is met only if the upper bound of the p99 is below it.
     setups: [{ label: The recommended design, says: "the p99 is {headline}, and its upper 95 % bound is {write.response.bound.p99.high}" }]
     timeline:

@@ -68,7 +68,7 @@ spec:
         steps.taken.request.path: *ofAnotherUser
       expect: refuted
   picture:
-    shows: What the user Ann can do in a shop with up to 2,000 other users, and what a page with her newest 20 orders costs.
+    shows: In a shop with up to 2,000 other users, Ann requests her newest 20 orders, and tries to get those of others.
     note: >-
       Four clients send as fast as they can for 4 s, so only large differences in the rates count. With roles, a page takes 20 GETs, and Ann must
       know the names. With a gateway, users have no permissions of their own. The other application reads a ConfigMap in its own namespace, or a row of its own table.

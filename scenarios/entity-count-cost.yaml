@@ -49,7 +49,7 @@ spec:
         cluster.apiserver.flags: { watch-cache: "false" }
   noBaseline: "Not tested: kab does not measure PostgreSQL's memory. Its cache has a fixed size (shared_buffers)."
   picture:
-    shows: The API server's memory before and after it gets 2,000 more objects, for three shapes of object.
+    shows: kab stores 2,000 more objects in each of three shapes, and measures the API server's memory before and after.
     note: The live heap is what remains after a garbage collection. The process needs more.
     setups:
       - { label: 10 kB in 250 records, where: { shape: 10 kB in 250 records }, says: "{headline} per object" }

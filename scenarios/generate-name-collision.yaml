@@ -10,9 +10,8 @@ spec:
   risk: generate-name-collision
   severity: minor
   question: >-
-    For an object without a name, the API server generates one: a prefix and five random characters.
-    Among 20,000 names with one prefix, about 14 collisions are expected. kab creates that many
-    ConfigMaps, in etcd without fsync. Must the client handle the collisions?
+    kab creates 20,000 ConfigMaps without a name, in etcd without fsync. The API server generates each name from one prefix and
+    five random characters, so about 14 collisions are expected. Must the client handle the collisions?
   evidence:
     - says: Generated names collide sooner than expected; the API server should retry up to 8 times
       url: https://github.com/kubernetes/enhancements/issues/4420

@@ -36,7 +36,7 @@ spec:
     The question is about the API server's encoder. The gateway for PostgreSQL returns pages of at most
     500 rows.
   picture:
-    shows: The API server's memory while clients list the same 20 MB.
+    shows: Up to 16 clients list the same 20 MB at once.
     timeline:
       during: [calm, sixteen]
       shade: [{ label: 16 clients list, steps: [sixteen] }]

@@ -36,7 +36,7 @@ spec:
       set: { steps.gone.request.until.atMost: 1s }
       expect: refuted
   picture:
-    shows: Two requests, each for a namespace with 100 orders.
+    shows: One request deletes a namespace with 100 orders, and another one deletes a collection of 100.
     setups:
       - { label: Kubernetes }
       - { label: With a policy, in: protect-tenants }

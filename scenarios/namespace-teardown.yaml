@@ -8,8 +8,8 @@ metadata:
 spec:
   risk: stuck-deletes
   question: >-
-    Each instance of the application has a finalizer, so that its operator can clean up. Kubernetes
-    deletes the namespace only after that. What happens if the operator was removed first?
+    kab deletes the namespace of an application whose instance has a finalizer. Kubernetes deletes the namespace only after the
+    operator has cleaned up. What happens if the operator was removed first?
   evidence:
     - says: If the operator is deleted before its resources, the namespace stays Terminating forever
       url: https://github.com/operator-framework/operator-sdk/issues/3967

@@ -41,7 +41,7 @@ spec:
     what: response time of a query for 10 of 50,000 objects, median
     value: askLarge.response.p50
   picture:
-    shows: The response time of a query that finds the same ten objects, as the namespace grows.
+    shows: A query finds the same ten objects, while the namespace grows to 50,000.
     setups:
       - { label: Kubernetes, in: hardened }
       - { label: "with an index in the client's informer", in: informer-index }

@@ -28,7 +28,7 @@ spec:
     what: response time of creates with a round-trip time of 130 ms between regions, median
     value: far.response.p50
   picture:
-    shows: How long a create takes as the regions move apart.
+    shows: Clients create objects, while the round-trip time between three regions grows.
     setups:
       - { label: "Kubernetes, through all members", says: "{headline} at 130 ms" }
       - { label: "Kubernetes, through the local leader", in: local-member, says: "{headline} at 130 ms" }

@@ -8,8 +8,8 @@ metadata:
 spec:
   risk: noisy-neighbour
   question: >-
-    Each kubelet renews its node's Lease through the same API server that the application uses. For 75 s,
-    32 clients list 2,000 objects of 2 kB without a pause. Does the cluster mark one of its two healthy nodes
+    For 75 s, 32 clients list 2,000 objects of 2 kB without a pause. Each kubelet renews its node's Lease through the same
+    API server. Does the cluster mark one of its two healthy nodes
     NotReady? Not tested: more clients, and an API server that runs out of memory.
   evidence:
     - says: Under load, leader election and nodes got 429 responses, although they sent few requests

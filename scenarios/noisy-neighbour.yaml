@@ -30,7 +30,8 @@ spec:
     better: lower
   noBaseline: The cluster's controllers do not use the application's PostgreSQL or NATS.
   picture:
-    shows: Each dot is a Lease renewal of a cluster controller, before and during a flood of LISTs.
+    shows: 32 clients list 5,000 objects again and again, while a controller of the cluster renews its Lease.
+    note: Each dot is a renewal.
     timeline:
       during: [renewedAlone, flood]
       shade: [{ label: "32 clients list 5,000 objects", steps: [flood] }]

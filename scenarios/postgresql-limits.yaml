@@ -7,8 +7,8 @@ metadata:
   summary: Does PostgreSQL have the limits that rule out custom resources?
 spec:
   question: >-
-    The scenarios for etcd's quota, its size limit and admission webhooks have no counterpart that kab could run
-    with the same steps. This one asks PostgreSQL the same questions. Does it accept writes with 2.2 GiB of data, which is
+    kab gives PostgreSQL much data, a large record and invalid values. The scenarios for etcd's quota, its size limit and admission
+    webhooks ask Kubernetes the same questions, but with other steps. Does it accept writes with 2.2 GiB of data, which is
     more than etcd's default quota? Does it store a record of 10 MiB? Does it validate without another process? Its
     limit is the disk, which `full-disk` tests. The 2.2 GiB are in a table without indexes or a write-ahead log.
   headline: { what: size of the database, value: size.number + 0.0, unit: bytes, better: lower }

@@ -12,7 +12,7 @@ spec:
     Neither uses TLS, and no quota or policy checks the writes. An update is one PUT, while on Kubernetes it is a GET and a PUT.
   headline: { what: "response time of creates and updates, p99", value: write.response.p99 }
   picture:
-    shows: Writes, reads and subscribers together for 15 minutes, on PostgreSQL and NATS.
+    shows: For 15 minutes, clients write orders at {parameter:writes} and read some, while {parameter:watchers} subscribers receive them from NATS.
     note: A dot is the median of a few seconds, and its line ends at the slowest request. The objective is for the p99.
     timeline:
       during: [write]

@@ -25,7 +25,7 @@ spec:
     what: CPU time of gateway and servers for a query for 10 of 20,000 objects
     value: askLarge.cost.cpuPerOp
   picture:
-    shows: The CPU time of one query that finds the same ten objects, as the collection grows.
+    shows: A query finds the same ten objects, while the collection grows.
     note: The query filters by a field. Each point is the mean of many queries, for the application and all servers together.
     setups: [{ label: Kubernetes, in: hardened }, { label: PostgreSQL with an index, in: conventional }]
     curve:

@@ -9,7 +9,7 @@ spec:
   risk: quota-write-cost
   severity: minor
   question: >-
-    A ResourceQuota limits a namespace to 500 custom resources. The API server updates the quota's
+    Clients create objects in a namespace that a ResourceQuota limits to 500 custom resources. The API server updates the quota's
     status before it stores a new object. How many etcd writes do 100 creates need, one after the other
     and 16 at once? Do creates fail when two API servers update the same quota? No controller manager
     runs, so kab writes the first status of the quota.

@@ -50,7 +50,7 @@ spec:
       managed: true
       system: hardened
   picture:
-    shows: The table counts what the application's accounts may do beyond their job. kab tries every verb on every resource.
+    shows: kab tries every verb on every resource with the application's accounts, and counts what they may do beyond their job.
     note: Several requests can test the same permission.
     setups:
       - { label: cluster-admin in the namespace, in: naive }

@@ -9,7 +9,7 @@ spec:
   risk: read-mix
   severity: minor
   question: >-
-    An application has 10,000 objects. Nine of ten requests read or update one object. The tenth lists
+    Clients read, update and list an application's 10,000 objects. Nine of ten requests read or update one object. The tenth lists
     all objects in pages of 500, or only the first 10 objects. Do the lists use more CPU time than all
     other requests together? kab measures the two kinds of requests one after the other.
   evidence:

@@ -28,8 +28,8 @@ spec:
     what: response time of the quiet tenant while 32 clients list 5,000 objects without a pause, mean
     value: crowded.response.mean
   picture:
-    shows: Each dot is a request of the quiet tenant, before and during another tenant's flood of LISTs.
-    note: The sign ✗ means that the flood adds more than 25 ms to the median. With ↓, it still does, but the remedy at least halves the mean.
+    shows: 32 clients of one tenant list 5,000 objects again and again, while a quiet tenant reads and patches single objects.
+    note: Each dot is a request of the quiet tenant. The sign ✗ means that the flood adds more than 25 ms to the median. With ↓, it still does, but the remedy at least halves the mean.
     setups:
       - { label: Kubernetes, says: "the mean goes from {alone.response.mean} to {crowded.response.mean}" }
       - { label: With a small priority level for LISTs, in: small-priority-level, says: "from {alone.response.mean} to {crowded.response.mean}" }

@@ -7,8 +7,8 @@ metadata:
   summary: How many custom resources of a kind can a cluster have if a webhook converts between two versions?
 spec:
   question: >-
-    A CRD has two versions, and a webhook converts between them. kab kills and restarts the API server,
-    which must then convert every object for its watch cache. Up to how many objects of 10 kB does a
+    kab kills and restarts the API server, while a CRD has two versions and a conversion webhook. The server must then convert
+    every object for its watch cache. Up to how many objects of 10 kB does a
     client get its first LIST of the converted version within 30 s? The time starts when the API server is
     ready. The webhook runs on the same machine. etcd has a quota of 8 GiB and no fsync.
   evidence:

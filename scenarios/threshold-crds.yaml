@@ -7,8 +7,7 @@ metadata:
   summary: How many CRDs can a cluster have until a new one is published after more than 35 s?
 spec:
   question: >-
-    Clients learn from OpenAPI which kinds there are. Up to how many CRDs is a new one there within 35
-    s? Each CRD has 100 described fields and a running watch cache, but no objects. The API server
+    kab installs more and more CRDs, and waits until OpenAPI describes the newest. Up to how many CRDs does that take at most 35 s? Each CRD has 100 described fields and a running watch cache, but no objects. The API server
     builds OpenAPI v2 for all CRDs at the first request, which kab times. etcd runs without fsync.
   evidence:
     - says: The target of 2019 was 500 CRDs

@@ -7,8 +7,8 @@ metadata:
   summary: How many custom resources of one kind can a cluster have until single requests take more than 1 s?
 spec:
   question: >-
-    Kubernetes' objective for single reads and writes is 1 s. Up to how many custom resources of a kind
-    does the API server meet it? For 30 s, clients read 25 and patch 25 random objects per second, and
+    Clients read and patch single objects of a growing kind. Up to how many custom resources does the API server meet
+    Kubernetes' objective of 1 s? For 30 s, clients read 25 and patch 25 random objects per second, and
     kab compacts etcd once, as the API server does every 5 min. A compaction reads every stored value, and
     can block requests. It is the first one after the fill, so it also depends on the disk and the page cache.
     Kubernetes' own P99 covers 5 min, so this test is stricter.

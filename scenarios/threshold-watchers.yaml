@@ -7,7 +7,7 @@ metadata:
   summary: How many clients can watch a kind until events arrive more than 1 s late?
 spec:
   question: >-
-    Every client that watches a kind receives every event. Up to how many watchers do 99 % of the events
+    More and more clients watch one kind, and each receives every event. Up to how many watchers do 99 % of the events
     arrive within 1 s? Each event has 1 kB of payload. The watchers run on kab's machine, unless
     `--worker-image` puts them into pods. etcd runs without fsync.
   tier: nightly

@@ -7,8 +7,8 @@ metadata:
   summary: How many custom resources can a cluster write per second until writes take more than 1 s?
 spec:
   question: >-
-    Kubernetes' objective for a write is 1 s. Up to how many creates per second does the API server meet
-    it for 20 s? etcd has one member, fsync, and a quota of 8 GiB.
+    Clients create objects at rising rates, each for 20 s. Up to how many creates per second does the API server meet Kubernetes'
+    objective of 1 s? etcd has one member, fsync, and a quota of 8 GiB.
   tier: nightly
   systems: [bare]
   entity:

@@ -34,7 +34,7 @@ spec:
   affects: { when: thousands of clients watch the same frequently changing objects }
   headline: { what: "delivery latency of received events, p99 (under overload, the length of the backlog)", value: watch.lag.p99 }
   picture:
-    shows: How late the events arrive, as more clients watch objects that change 50 times per second.
+    shows: Up to 3,000 clients watch objects that change 50 times per second.
     note: NATS sends smaller messages, without TLS. One short stall decides a p99, so small differences are noise. Under overload, the latency only shows how long the overload lasted.
     setups: [{ label: Kubernetes, in: naive }, { label: NATS, in: conventional }]
     curve: { x: watchers, y: "Delivery latency, p99", over: watchers, limit: 1s }

@@ -22,7 +22,7 @@ spec:
   impact: outage
   affects: { when: a webhook selects all kinds and operations }
   picture:
-    shows: Writes while another application's webhook for all kinds is healthy, or fails in one of three ways.
+    shows: Clients write while another application's webhook for all kinds is healthy, or fails in one of three ways.
     setups:
       - { label: Healthy, where: { webhook: allows } }
       - { label: No response, where: { webhook: silent } }

@@ -8,8 +8,7 @@ metadata:
 spec:
   risk: admission-outage
   question: >-
-    You drain nodes for each upgrade. The only replica of the webhook that validates the application's
-    writes runs on one of them and is evicted. Do writes fail in the meantime, or does the API server
+    kab drains the node with the only replica of the webhook that validates the application's writes, as each upgrade does. Do writes fail in the meantime, or does the API server
     store them without validation? Clients send 20 creates/s directly to the API server for 30 s, and do
     not retry. The count depends on how fast the new pod starts; its image is already on the node.
   evidence:

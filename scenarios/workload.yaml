@@ -18,8 +18,8 @@ spec:
     stall can decide a p99: do not rank the systems by it.
   headline: { what: "response time of writes, p99", value: write.response.p99 }
   picture:
-    shows: Each dot is the median of the writes of a moment, while clients also read and subscribe.
-    note: The objective is for the p99. One short stall can decide it, so do not rank the systems by this run.
+    shows: Clients write at {parameter:writes} and read among {parameter:objects} objects, while others subscribe.
+    note: Each dot is the median of the writes of a moment. The objective is for the p99. One short stall can decide it, so do not rank the systems by this run.
     setups:
       - { label: "Kubernetes, original design", in: naive }
       - { label: "Kubernetes, hardened", in: hardened }

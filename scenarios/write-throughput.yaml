@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: write-throughput
-  title: PostgreSQL accepts at least {ratio} times as many creates per second as Kubernetes
+  title: The backend cannot handle 100 creates per second
   summary: How does the highest write rate compare with PostgreSQL's on the same machine?
 spec:
   risk: write-throughput
@@ -26,7 +26,7 @@ spec:
     what: highest rate of creates that meets the latency objective for 6 s (a problem only below 100/s)
     value: creates.capacity.passed
   picture:
-    shows: The response time at each rate that kab tried for 6 s, while it searched for the limit.
+    shows: Clients create objects of 1 KiB through the gateway, and kab raises their rate every 6 s until the p99 reaches 1 s.
     note: >-
       A rate also fails if a write fails, or if it needs more than 1,000 requests in flight. That rule is stricter for a faster backend, so it understates
       the difference. The limit is the highest rate that passed reliably.
@@ -64,7 +64,7 @@ spec:
         The backend cannot handle 100 creates/s with a P99 response time below 1 s and no failed
         write.
       otherwise: >-
-        For 6 s, the backend handles 100 creates/s with a P99 response time below 1 s and no failed write.
+        In a short burst, the backend handles 100 creates per second.
       problem: confirmed
       oneOutcome: >-
         The claim reads one point of a search. The search shows that its probe can fail: it raises the

@@ -19,8 +19,8 @@ spec:
     unit: share
     better: lower
   picture:
-    shows: etcd stores each write as a whole new version, and keeps old versions for up to ten minutes.
-    note: The versions are extrapolated from 100 writes. In a real cluster, other applications use the same quota.
+    shows: kab stores your number of objects, and measures what 100 versions of one object add.
+    note: etcd keeps each old version for up to ten minutes. The versions are extrapolated from 100 writes. In a real cluster, other applications use the same quota.
     setups: [{ label: In etcd }]
     steps:
       - { label: "One object, with its status and managedFields", value: fill.objectBytes }

@@ -174,7 +174,9 @@ fn a_failed_invalid_or_missing_round_is_shown_and_leaves_the_claims_undecided() 
     ] {
         let terminal = kab(sandbox, &["report", "run"], 3);
         assert!(terminal.contains(reason) && !terminal.contains('✓'), "{terminal}");
-        assert!(sandbox.read("report.html").split_once("</header>").unwrap().0.contains(reason));
+        let page = sandbox.read("report.html");
+        let warnings = page.split_once("<div class=\"note\"><ul>").unwrap().1;
+        assert!(warnings.split_once("</ul>").unwrap().0.contains(reason));
         let report = read_json(sandbox, "report.json");
         assert_eq!(report["record"]["rounds"], json!(["asExpected", outcome, "asExpected"]));
         let rounds = report["repeated"][0]["cells"][0]["number"]["rounds"].as_array().unwrap();

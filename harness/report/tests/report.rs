@@ -214,16 +214,41 @@ fn a_successful_read_is_not_called_applied() {
     assert!(text.contains("| 200 (succeeded) |") && !text.contains("200, applied"), "{text}");
 }
 
-/// Returns the start of the summary in the terminal, of the Markdown report and of the page.
-fn heads(run: &Synthetic) -> [String; 3] {
+/// Returns the warnings at the start of the summary in the terminal, of the Markdown report and of the page.
+fn warnings(run: &Synthetic) -> [String; 3] {
     let dir = tempfile::tempdir().unwrap();
     let rendered = report(&run.save(dir.path())).unwrap();
-
+    let markdown = read(&rendered.markdown);
+    let html = read(&rendered.html);
+    let below_head = html.split_once("</header>").unwrap().1;
     [
         rendered.verdicts.lines().take(2).collect(),
-        read(&rendered.markdown).lines().take(5).collect(),
-        read(&rendered.html).split_once("</header>").unwrap().0.to_owned(),
+        markdown
+            .split_once("\n## ")
+            .unwrap()
+            .0
+            .lines()
+            .filter(|line| line.starts_with("> - "))
+            .collect(),
+        below_head.split_once("<dl").unwrap().0.to_owned(),
     ]
+}
+
+#[test]
+fn the_head_has_the_verdict_and_the_workload_but_no_warning() {
+    let mut run = Synthetic::flawless(5);
+    run.add_scenario();
+    run.record.scenario.question = "Five clients write 1.5 kB each. Is it delivered?".into();
+    run.record.scenario.set = vec!["steps.write.load.duration=3s".into()];
+    let dir = tempfile::tempdir().unwrap();
+    let rendered = report(&run.save(dir.path())).unwrap();
+    assert_eq!(read(&rendered.markdown).lines().nth(4), Some("Five clients write 1.5 kB each."));
+    let html = read(&rendered.html);
+    let head = html.split_once("</header>").unwrap().0;
+    assert!(
+        head.contains(">Five clients write 1.5 kB each.</p>") && !head.contains("--set"),
+        "{head}"
+    );
 }
 
 #[test]
@@ -234,7 +259,7 @@ fn a_change_of_the_test_is_named_below_the_verdict() {
         [("steps.write.load.duration=3s", true), ("cluster.provider=kind", false)]
     {
         run.record.scenario.set = vec![set.into()];
-        for head in heads(&run) {
+        for head in warnings(&run) {
             assert_eq!(
                 [head.contains(set), head.contains("replaced defaults")],
                 [is_named; 2],
@@ -250,7 +275,7 @@ fn invalid_requests_that_no_claim_counts_are_named_below_the_verdict() {
     run.add_scenario();
     for (class, is_named) in [("http-409", false), ("http-422", true)] {
         run.ops[4].class = class.into();
-        for head in heads(&run) {
+        for head in warnings(&run) {
             assert_eq!(head.contains("rejected 1 of the requests"), is_named, "{head}");
         }
     }

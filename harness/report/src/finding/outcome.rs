@@ -1,4 +1,4 @@
-//! Says directly below a finding why its run did not end with exit code 0, and what else could make it misleading.
+//! Says why the run of a finding did not end with exit code 0, and what else could make it misleading.
 
 use kab_evidence::record::{RunRecord, Verdict, VerdictRecord};
 use kab_verdict::tone::Tone;

@@ -55,7 +55,7 @@ use crate::{plot, register};
 /// The file of a timeline or a curve that leads the report.
 pub(crate) const PICTURE_FILE: &str = "finding.svg";
 
-/// Marks the data of a published run. Unlike other notes, it stands directly below the verdict.
+/// Marks the data of a published run. Unlike other notes, it is one of the page's reservations.
 pub(crate) const OUTDATED_NOTE: &str = "The steps or settings of this scenario have changed since this run. The page shows the scenario as it ran.";
 
 /// All sections of a run's report.
@@ -66,9 +66,11 @@ pub struct Page {
     pub question: String,
     /// The main result. `None` if the stored scenario can no longer be loaded.
     pub finding: Option<Finding>,
+    /// What the run did, in a sentence or two.
+    pub workload: Prose,
     /// A one-sentence summary of all verdicts, and whether it is good, bad or neither.
     pub answer: (Prose, Tone),
-    /// What limits the verdict. Each output shows these directly below it.
+    /// What limits the verdict. Pages show these below the picture, and before any advice.
     pub reservations: Vec<Prose>,
     pub picture: Option<Picture>,
     /// Only a repeated run has it.
@@ -196,6 +198,7 @@ impl Page {
         Self {
             scenario: record.scenario.name.clone(),
             question: record.scenario.question.clone(),
+            workload: prose(workload(evaluation)),
             answer: answer(evaluation, &claims),
             reservations: sample::warning(record)
                 .into_iter()
@@ -272,6 +275,28 @@ impl Page {
         }
     }
 
+    /// Returns the objective of a search, without which its limit says nothing.
+    pub fn objective(&self) -> Option<&Prose> {
+        let is_neutral = self.finding.as_ref()?.status.tone == Tone::Neutral;
+        (is_neutral && self.thresholds.is_some()).then_some(&self.answer.0)
+    }
+
+    /// Returns the reservations. If the verdict is neither good nor bad, the summary of all claims comes first.
+    pub fn notes_on_verdict(&self) -> Vec<&Prose> {
+        let mut notes = Vec::from_iter(&self.reservations);
+        let is_neutral =
+            self.finding.as_ref().is_some_and(|found| found.status.tone == Tone::Neutral);
+        if is_neutral && self.objective().is_none() {
+            notes.insert(0, &self.answer.0);
+        }
+        notes
+    }
+
+    /// Returns false if the head already has the sentence of the picture.
+    pub fn needs_caption(&self, picture: &Picture) -> bool {
+        prose(&picture.shows) != self.workload
+    }
+
     /// Returns the file name and the SVG of each chart that `report.md` embeds.
     pub fn chart_files(&self) -> Vec<(String, String)> {
         let picture = self.picture.as_ref().and_then(|picture| {
@@ -322,6 +347,17 @@ impl Page {
             (all, failed) => format!("{failed} of {all} control checks did not pass"),
         }
     }
+}
+
+/// Returns the sentence of the scenario's picture, or else the first sentence of its question.
+fn workload(evaluation: &Evaluation) -> &str {
+    if let Some(picture) = &evaluation.picture {
+        return &picture.shows;
+    }
+    let question = &evaluation.record.scenario.question;
+    let mut ends = question.match_indices(['.', '?']).map(|(index, _)| index + 1);
+    let end = ends.find(|end| question[*end..].starts_with(' '));
+    &question[..end.unwrap_or(question.len())]
 }
 
 /// The verdicts in a sentence, or the objective of a search.

@@ -9,7 +9,7 @@ use crate::matrix::NO_SAMPLE;
 /// The table of inputs truncates longer settings.
 const MAX_SETTING_CHARS: usize = 100;
 
-/// Below the verdict, a setting with a longer value shows only its path.
+/// In the reservations, a setting with a longer value shows only its path.
 const MAX_VALUE_BYTES: usize = 20;
 
 /// These settings select where a scenario runs or what its report shows, so its texts stay true.

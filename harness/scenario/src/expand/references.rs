@@ -1,6 +1,8 @@
 //! Fills in what a scenario knows only after `--set`: `{parameter:NAME}` in expressions, and the names of its CRD, such
 //! as `{entity:group}`, in steps.
 
+use kab_terms::counts::grouped;
+
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::quoted;
 use crate::expand::path;
@@ -14,19 +16,25 @@ const NAMES: [(&str, &str); 2] = [
     ("{entity:plural}", "/spec/entity/manifest/spec/names/plural"),
 ];
 
-/// Replaces each `{parameter:NAME}` with a double: a count, bytes, a rate per second, or seconds.
+/// Replaces each `{parameter:NAME}` with a double: a count, bytes, a rate per second, or seconds. The sentence of
+/// the picture gets the value as it was written.
 pub fn fill_parameters(root: &mut Node, arguments: &[String]) -> Vec<Problem> {
     let parameters = root.at("/spec/parameters").map(|found| found.node.entries().to_vec());
     let mut problems = Vec::new();
     for (key, parameter) in parameters.unwrap_or_default() {
         let reference = format!("{{parameter:{}}}", key.name);
-        let mut expressions = EXPRESSIONS.iter().filter_map(|pointer| root.at(pointer));
-        let is_used = expressions.any(|found| mentions(found.node, &reference));
-        let Some(default) = parameter.get("default").filter(|_| is_used) else { continue };
+        let Some(default) = parameter.get("default") else { continue };
         let assignment = format!("{}=", key.name);
         let argument = arguments.iter().rfind(|argument| argument.starts_with(&assignment));
         let given = argument.and_then(|argument| path::parse(argument).ok());
         let value = given.as_ref().map_or(default, |(_, value)| value);
+        if let Some(sentence) = root.at_mut("/spec/picture/shows") {
+            replace(sentence, &reference, &as_written(value));
+        }
+        let mut expressions = EXPRESSIONS.iter().filter_map(|pointer| root.at(pointer));
+        if !expressions.any(|found| mentions(found.node, &reference)) {
+            continue;
+        }
         let number = number(value, default).unwrap_or_else(|message| {
             problems.push(value.problem(message));
             1.0
@@ -38,6 +46,15 @@ pub fn fill_parameters(root: &mut Node, arguments: &[String]) -> Vec<Problem> {
         }
     }
     problems
+}
+
+fn as_written(value: &Node) -> String {
+    let json = value.to_json();
+    match (value.text(), json.as_u64()) {
+        (Some(text), _) => text.to_owned(),
+        (None, Some(count)) => grouped(count),
+        (None, None) => json.to_string(),
+    }
 }
 
 /// Reads `value` in the unit of `default`.
@@ -127,6 +144,13 @@ mod tests {
         let changed = confirmed(&["room=1GB", "rate=30/m", "room=2MB"]).unwrap();
         assert_eq!(changed, "double(s.ops.ok) * 0.5 < 2000000.0");
         assert!(confirmed(&["room=2/s"]).unwrap_err().contains("\"2/s\" is not"));
+    }
+
+    #[test]
+    fn the_sentence_of_a_picture_names_a_parameter_as_it_was_written() {
+        let sets = ["objects=54000", "writes=5/s"].map(str::to_owned);
+        let shows = load("budgets", &sets).unwrap().scenario.spec.picture.unwrap().shows;
+        assert!(shows.starts_with("Clients update 54,000 objects at 5/s, while 20 "), "{shows}");
     }
 
     #[test]

@@ -18,7 +18,8 @@ pub const VERDICT: &str = "verdict";
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Picture {
-    /// What the picture shows, in a sentence that is true for every verdict.
+    /// The workload, in a sentence that is true for every verdict. It stands below the report's verdict, and can name a
+    /// value as `{parameter:NAME}`.
     pub shows: String,
     /// The conditions that a reader must know, below the picture.
     #[serde(default, skip_serializing_if = "String::is_empty")]

@@ -82,7 +82,7 @@ pub(crate) fn caveats(record: &RunRecord, cells: &[CellMeasurements]) -> Vec<Str
             {
                 caveats.push(format!(
                     "In step {} of {}, operations waited for a free connection of kab ({waited}), \
-                     which adds to their service time. Increase `connections` of the load.",
+                     which adds to their service time. The load's `connections` sets their number.",
                     step.name, cell.id
                 ));
             }

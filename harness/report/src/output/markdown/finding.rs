@@ -8,16 +8,19 @@ use kab_verdict::tone::Tone;
 use crate::display::markdown::{escape, escape_prose, one_line, table};
 use crate::finding::Finding;
 use crate::page::{Card, Figure, Outcome, PICTURE_FILE, Page};
-use crate::picture::{Picture, StepCell};
+use crate::picture::{Picture, StepCell, StepTable};
 
 /// Writes the title, the picture and the advice.
 pub(super) fn top(out: &mut String, page: &Page) -> std::fmt::Result {
     match &page.finding {
         Some(found) => title(out, page, found)?,
-        None => {
-            writeln!(out, "# {}\n\n**{}**", escape(&page.scenario), escape_prose(&page.answer.0))?;
-            reservations(out, page)?;
-        }
+        None => writeln!(
+            out,
+            "# {}\n\n**{}**\n\n{}",
+            escape(&page.scenario),
+            escape_prose(&page.answer.0),
+            escape_prose(&page.workload)
+        )?,
     }
     if !page.validity_problems.is_empty() {
         writeln!(out, "\n## These measurements are not valid\n")?;
@@ -27,16 +30,26 @@ pub(super) fn top(out: &mut String, page: &Page) -> std::fmt::Result {
                 .try_for_each(|why| writeln!(out, "- {}: {}", escape(item), escape_prose(why)))?;
         }
     }
-    page.picture.iter().try_for_each(|shown| picture(out, shown, PICTURE_FILE))?;
+    if let Some(shown) = &page.picture {
+        match shown.table() {
+            Some(steps) if !page.needs_caption(shown) => step_table(out, steps, &shown.note)?,
+            _ => picture(out, shown, PICTURE_FILE)?,
+        }
+    }
+    notes_on_verdict(out, page)?;
     page.finding.iter().try_for_each(|found| advice(out, page, found))?;
     operator_bugs(out, page)
 }
 
-fn reservations(out: &mut String, page: &Page) -> std::fmt::Result {
-    page.reservations.iter().try_for_each(|text| writeln!(out, "\n{}", escape_prose(text)))
+fn notes_on_verdict(out: &mut String, page: &Page) -> std::fmt::Result {
+    let notes = page.notes_on_verdict();
+    if !notes.is_empty() {
+        writeln!(out)?;
+    }
+    notes.iter().try_for_each(|note| writeln!(out, "> - {}", escape_prose(note)))
 }
 
-/// Writes the title, the verdict and the headline number.
+/// Writes the title, the verdict, the workload and the headline number.
 fn title(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
     writeln!(
         out,
@@ -45,15 +58,15 @@ fn title(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
         found.status.sign,
         found.verdict
     )?;
-    reservations(out, page)?;
+    writeln!(out, "\n{}", escape_prose(&page.workload))?;
     if let Some(number) = &found.number {
         let contrast = number.contrast.as_ref().map(|text| format!("; {text}")).unwrap_or_default();
         let (what, cell) = (escape(&number.what), escape(&number.measured_in));
         let cell = if cell.is_empty() { cell } else { format!(" ({cell})") };
         writeln!(out, "\n{what}: **{}**{cell}{}.", escape(&number.text), escape(&contrast))?;
     }
-    if found.status.tone == Tone::Neutral {
-        writeln!(out, "\n{}", escape_prose(&page.answer.0))?;
+    if let Some(objective) = page.objective() {
+        writeln!(out, "\n{}", escape_prose(objective))?;
     }
     found.extent.iter().try_for_each(|line| writeln!(out, "\n- {}.", escape(line)))
 }
@@ -63,13 +76,13 @@ pub(crate) fn picture(out: &mut String, picture: &Picture, file: &str) -> std::f
     let Some(steps) = picture.table() else {
         return writeln!(out, "\n![{}]({file})", escape(&picture.shows));
     };
+    writeln!(out, "\n{}", escape(&picture.shows))?;
+    step_table(out, steps, &picture.note)
+}
+
+fn step_table(out: &mut String, steps: &StepTable, note: &str) -> std::fmt::Result {
     let heads: String = steps.columns.iter().map(|head| format!(" {} |", escape(head))).collect();
-    writeln!(
-        out,
-        "\n{}\n\n| |{heads}\n|---|{}",
-        escape(&picture.shows),
-        "---|".repeat(steps.columns.len())
-    )?;
+    writeln!(out, "\n| |{heads}\n|---|{}", "---|".repeat(steps.columns.len()))?;
     let cell = |cell: &Option<StepCell>| {
         let Some(cell) = cell else { return " – |".to_owned() };
         let bold = if cell.tone == Tone::Bad { "**" } else { "" };
@@ -96,7 +109,7 @@ pub(crate) fn picture(out: &mut String, picture: &Picture, file: &str) -> std::f
             )?,
         }
     }
-    if picture.note.is_empty() { Ok(()) } else { writeln!(out, "\n{}", escape(&picture.note)) }
+    if note.is_empty() { Ok(()) } else { writeln!(out, "\n{}", escape(note)) }
 }
 
 /// Writes whom the finding concerns, what to do, and the remedies beside PostgreSQL.

@@ -38,7 +38,7 @@ fn documented_commands_pass_a_dry_run() {
         if NEEDS_USER_SETUP.iter().chain(&SLOW).any(|word| command.contains(word)) {
             continue;
         }
-        let command = command.split('#').next().unwrap().replace("--dry-run", "");
+        let command = command.split(['#', '|']).next().unwrap().replace("--dry-run", "");
         let args: Vec<_> =
             ["run", "--dry-run"].into_iter().chain(command.split_whitespace()).collect();
         let output = sandbox.kab(&args).current_dir(sandbox.path()).output().unwrap();

@@ -26,6 +26,7 @@ spec:
   claims:
     - id: all-stored
       statement: At least 50 objects are stored.
+      problem: refuted
       confirmed: fill.ops.ok >= 50
       refuted: fill.ops.ok < 50
       expect: { bare: confirmed }
@@ -52,5 +53,5 @@ fn the_trend_has_a_green_night_and_a_red_one() {
     assert_eq!(night(&sandbox, SCENARIO), 0);
     assert_eq!(night(&sandbox, &SCENARIO.replace("count: 57", "count: 43")), 1);
     let page = fs::read_to_string(sandbox.path().join("trends.html")).unwrap();
-    assert!(page.contains(">57<") && page.contains(">43<"), "{page}");
+    assert!(page.contains("Results of 2 suites") && page.contains("✗ 43 of 43"), "{page}");
 }

@@ -131,7 +131,7 @@ fn a_short_watch_storm_disconnects_all_watchers_and_they_recover() {
     assert_eq!(tones, json!(["good"]));
     let report: Value =
         serde_json::from_str(&sandbox.read("your-crd-watches/report.json")).unwrap();
-    let watch = &report["measurements"][0]["watch"];
+    let watch = &report["measurements"][0]["watch"]["streams"];
     assert!(watch["relists"].as_u64().unwrap() >= 5, "{watch}");
 }
 

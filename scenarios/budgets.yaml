@@ -17,7 +17,7 @@ spec:
     each kill, and shares its cores with etcd and kab. kab writes the first objects directly into etcd.
   headline: { what: peak memory of the API server, value: server.memory.peak }
   picture:
-    shows: Clients update {parameter:objects} objects at {parameter:writes}, while {parameter:watchers} clients watch them. Then the only API server, which has {parameter:memory}, crashes.
+    shows: "{parameter:watchers} clients watch {parameter:objects} objects, while others send updates at {parameter:writes}. Then the only API server crashes, whose memory is {parameter:memory}."
     note: A killed server starts again within 2 s. A kubelet would wait up to five minutes.
     setups: [{ label: The workload, says: "peak memory: {headline}; kills after the crash: {again.server.memory.kills}; watchers that stayed behind: {current.missing}" }]
     timeline:

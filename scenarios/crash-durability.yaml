@@ -29,7 +29,7 @@ spec:
     value: before.stored.missing + write.stored.missing
     of: before.stored.expected + write.stored.expected
   picture:
-    shows: Clients create objects while kab kills a server. Afterwards, kab looks for every create that was acknowledged.
+    shows: Clients create objects while kab kills the database or the API server. Afterwards, kab looks for every create that was acknowledged.
     note: A shade lasts from the kill until the server reports ready. A create that failed or has an unknown outcome is no lost write, because its client knows. Power loss was not tested.
     setups:
       - { label: Kubernetes, says: "acknowledged, but lost: {headline}" }

@@ -10,8 +10,8 @@ spec:
   risk: generate-name-collision
   severity: minor
   question: >-
-    kab creates 20,000 ConfigMaps without a name, in etcd without fsync. The API server generates each name from one prefix and
-    five random characters, so about 14 collisions are expected. Must the client handle the collisions?
+    kab creates 20,000 ConfigMaps with `generateName` and one prefix. The API server adds five random characters to each, so
+    about 14 collisions are expected. etcd runs without fsync. Must the client handle the collisions?
   evidence:
     - says: Generated names collide sooner than expected; the API server should retry up to 8 times
       url: https://github.com/kubernetes/enhancements/issues/4420

@@ -9,7 +9,7 @@ metadata:
   summary: Does your own CRD store, validate and deliver every change?
 spec:
   question: >-
-    A shop keeps its orders in a custom resource. Is every acknowledged order stored? Does each
+    Clients write and watch the orders of a shop, which are custom resources. Is every acknowledged order stored? Does each
     watcher receive every change? Do the rules in the CRD reject invalid orders?
   tier: quick
   # Only the API server and etcd: no gateway, no webhook, no informer.

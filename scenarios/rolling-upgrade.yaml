@@ -8,8 +8,8 @@ metadata:
 spec:
   risk: rolling-upgrade
   question: >-
-    The operator upgrades the application, and kab replaces the informer's pod. Each new pod is ready
-    before the old one stops. Clients send 20 creates/s through the gateway for 40 s, and do not retry. Do writes
+    While clients send 20 creates/s, the operator upgrades the application, and kab replaces the informer's pod. Each new pod is
+    ready before the old one stops. The clients use the gateway for 40 s, and do not retry. Do writes
     fail or get lost? Do subscribers miss changes, or receive them twice? Kubernetes itself is not upgraded.
     A write fails only in a race, so one upgrade without a failure does not rule it out.
   evidence:

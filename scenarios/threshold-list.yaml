@@ -7,8 +7,8 @@ metadata:
   summary: How many custom resources can a namespace have until a LIST takes more than 5 s?
 spec:
   question: >-
-    Up to how many custom resources does a LIST of a namespace take at most 5 s? That was the target of
-    2019; today, Kubernetes allows 30 s. One client reads JSON from a filled watch cache, on the same
+    One client lists a namespace, while the number of its custom resources grows. Up to how many does that take at most 5 s? That
+    was the target of 2019; today, Kubernetes allows 30 s. The client reads JSON from a filled watch cache, on the same
     machine. The first three LISTs warm up the server, and do not count. etcd has a quota of 8 GiB and no fsync.
   evidence:
     - says: In 2019, the target was 1,500 custom resources of 10 kB, or 300 of 50 kB, in a namespace

@@ -9,8 +9,8 @@ metadata:
   summary: With how many watchers does the API server still recover from a crash within five minutes?
 spec:
   question: >-
-    As in `watch-storm`, clients watch 2,000 objects with 250 small records each, and get them all again after the only API
-    server has crashed, by default with a LIST. It has two cores and 4 GiB, and starts again within 2 s of each kill. Up to how many watchers are all of
+    More and more clients watch 2,000 objects with 250 small records each, and get them all again after the only API
+    server has crashed. By default they send a LIST, as in `watch-storm`. The server has two cores and 4 GiB, and starts again within 2 s of each kill. Up to how many watchers are all of
     them current again within five minutes? The backoff of the clients is random, so the limit varies between runs.
   tier: nightly
   systems: [bare]

@@ -49,7 +49,7 @@ spec:
       expect: refuted
       overhead: { what: updates that were stored, value: update.ops.ok }
   picture:
-    shows: A client updates 10 orders in a loop. etcd is compacted every 30 s.
+    shows: A client updates 10 orders in a loop, while a controller renews its Lease. etcd has only 8 MiB, and is compacted every 30 s.
     note: kab lowered etcd's quota, which is 2 GiB by default. A default etcd would need a much faster loop.
     setups:
       - { label: Without a limit }

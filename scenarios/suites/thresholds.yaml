@@ -22,7 +22,7 @@ spec:
           as: threshold-list-cluster
           set:
             - matrix.size.names=[10 kB in one string]
-            - question=Kubernetes' objective for a LIST is 30 s. Up to how many custom resources does a LIST of all namespaces meet it? One client reads JSON from a filled watch cache, after one LIST that does not count. All objects are in one namespace. etcd has a quota of 8 GiB and no fsync.
+            - question=One client lists the custom resources of all namespaces. Up to how many does it meet Kubernetes' objective of 30 s? The client reads JSON from a filled watch cache, after one LIST that does not count. All objects are in one namespace. etcd has a quota of 8 GiB and no fsync.
             - steps.first.request.repeat=1
             - 'matrix.objects.search={from: 260000, upTo: 260000, precision: 0.5, claim: list-in-time, what: objects of a kind in a cluster, scope: cluster}'
             - 'steps.list.request={via: apiserver, as: admin, path: /apis/archive.example.com/v1/records, repeat: 3, untilSlower: 30s, deadline: 2m}'

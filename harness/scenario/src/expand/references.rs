@@ -150,7 +150,10 @@ mod tests {
     fn the_sentence_of_a_picture_names_a_parameter_as_it_was_written() {
         let sets = ["objects=54000", "writes=5/s"].map(str::to_owned);
         let shows = load("budgets", &sets).unwrap().scenario.spec.picture.unwrap().shows;
-        assert!(shows.starts_with("Clients update 54,000 objects at 5/s, while 20 "), "{shows}");
+        assert!(
+            shows.starts_with("20 clients watch 54,000 objects, while others send updates at 5/s."),
+            "{shows}"
+        );
     }
 
     #[test]

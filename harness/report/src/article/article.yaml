@@ -259,6 +259,8 @@ sections:
           You also need a backup outside the cluster, because the data do not outlive it. Practise the restore, because [one with kubectl alone lost objects](cluster-loss/report.md).
           And [deleting the CRD deletes all its objects](cascade-delete/report.md), so the design has a policy that rejects this.
       - text: >-
+          If you outgrow custom resources, [a tested procedure](../../docs/leaving.md) moves the objects into PostgreSQL. The application cannot write in the meantime.
+      - text: >-
           Your next step is to enter your numbers in the calculator. It predicts whether they fit, and gives you a command that tests the prediction on your machine.
           For a review, [the risk register](findings.md) lists each risk with its warning sign and its remedy.
 

@@ -756,11 +756,15 @@ background:
       stalled requests for seconds with 0.8 GB of 50 kB objects, while 1 GB of 1 kB objects passed. With both sizes, etcd
       passed with a file of 0.5 GB. That depends on the disk, and varies between runs.
       That is no safe amount of data, because the API server's memory, or its recovery after a restart, usually sets a much lower limit; “Your case” checks all three.
-  - title: Point-in-time recovery, and the way out (not tested)
+  - title: Point-in-time recovery (not tested)
     text: >-
       An export brings back only the state at its own time. PostgreSQL can also recover to any later moment, which kab has not
-      tested. Nor has it measured a migration from custom resources to SQL.
+      tested.
     url: https://www.postgresql.org/docs/current/continuous-archiving.html
+  - title: The way out
+    text: >-
+      The manual's page “Leave for a database” moves the objects into PostgreSQL. A nightly test runs its commands, but does not
+      measure how long your application is down.
   - title: One schema for all tenants and stages (not tested)
     text: >-
       A CRD belongs to no namespace, so all tenants and stages in a cluster share its schema and migrate together.

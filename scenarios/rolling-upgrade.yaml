@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: rolling-upgrade
-  title: Without a preStop hook, writes fail during a rolling upgrade of the application
+  title: Writes fail during a rolling upgrade of the application
   summary: Does a rolling upgrade cause failed writes, or lost or duplicate notifications?
 spec:
   risk: rolling-upgrade
@@ -16,13 +16,15 @@ spec:
     - says: Endpoints are updated late, so clients still send requests to pods that are terminating
       url: https://github.com/kubernetes/kubernetes/issues/106476
   mitigation: >-
-    Let a terminating pod serve for some more seconds, with a preStop hook. Not tested: let clients retry.
+    Let a terminating pod serve for some more seconds, with a preStop hook. The API server keeps its connection to the old webhook
+    until that pod stops, so a call can still fail at that moment. Not tested: let clients retry.
   remedies:
     - name: pre-stop-hook
       what: Give the gateway and the webhook a preStop hook that sleeps for 5 s.
       cost: Each pod needs 5 s longer to stop.
       managed: true
       system: hardened
+      reducesBy: 0.5
   noBaseline: "Not tested. The pods of any application are replaced in the same way, whatever its database."
   severity: minor
   impact: outage

@@ -14,7 +14,7 @@ spec:
     records one history without faults. During a second one, it kills and pauses an API server, kine
     and its database, in a random order. Wrong revisions have a known cause in kine's SQL code. The
     causes of other violations are unknown, and the remedy does not address them.
-    With NATS, etcd's client library can also make the API server panic.
+    etcd's client library can also make the API server panic.
   evidence:
     - says: kine translates a part of etcd's API to SQLite, PostgreSQL, NATS and other databases
       url: https://github.com/k3s-io/kine

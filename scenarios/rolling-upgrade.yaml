@@ -118,6 +118,7 @@ spec:
       otherwise: During this upgrade, no write fails.
       problem: confirmed
       chance: true
+      oneOutcome: A race decides it, and the remedy leaves a smaller one. A control check shows that no write fails before the upgrade.
       needs: [upgraded.ops.ok >= 300]
       confirmed: upgraded.ops.failed + upgraded.ops.indeterminate > 0
       refuted: upgraded.ops.failed + upgraded.ops.indeterminate == 0

@@ -87,6 +87,17 @@ impl Sandbox {
         command
     }
 
+    /// Returns a shell for `script`, in which `kab` is the binary under test, with the variables of this sandbox.
+    pub fn script(&self, script: &str) -> Command {
+        let kab = self.kab(&[]);
+        let binaries = Path::new(kab.get_program()).parent().unwrap();
+        let mut shell = Command::new("bash");
+        shell.args(["-euo", "pipefail", "-c", script]).current_dir(self.path());
+        shell.envs(kab.get_envs().filter_map(|(name, value)| Some((name, value?))));
+        shell.env("PATH", format!("{}:{}", binaries.display(), std::env::var("PATH").unwrap()));
+        shell
+    }
+
     pub fn quickstart(&self, sets: &[&str]) -> KabProcess {
         self.run(&["quickstart"], sets)
     }

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use kab_test_needs::needs;
 
@@ -54,9 +53,6 @@ fn check(file: &str, old: &str, new: &str) -> (i32, String) {
     assert!(text.contains(old));
     fs::write(project.join(file), text.replace(old, new)).unwrap();
 
-    let kab = sandbox.kab(&[]);
-    let binaries = Path::new(kab.get_program()).parent().unwrap();
-    let path = format!("{}:{}", binaries.display(), std::env::var("PATH").unwrap());
     let summary = sandbox.path().join("summary.md");
     let workflow = blocks("ci.md", "yaml").remove(0).text;
     let workflow = kab_scenario::parse_yaml("crd.yaml", workflow).unwrap();
@@ -64,12 +60,10 @@ fn check(file: &str, old: &str, new: &str) -> (i32, String) {
     let mut code = 0;
     // The other steps are GitHub's actions, and the installation of kab.
     for step in steps.iter().filter(|step| step["name"].is_string()) {
-        let mut shell = Command::new("bash");
-        shell.args(["-eo", "pipefail", "-c", step["run"].as_str().unwrap()]).current_dir(&project);
-        shell.envs(kab.get_envs().filter_map(|(name, value)| Some((name, value?))));
+        let mut shell = sandbox.script(step["run"].as_str().unwrap());
         // That variable would raise the memory of the API server.
         shell.env_remove("GOGC");
-        shell.env("PATH", &path).env("GITHUB_STEP_SUMMARY", &summary);
+        shell.current_dir(&project).env("GITHUB_STEP_SUMMARY", &summary);
         let output = shell.output().unwrap();
         eprintln!("{}", String::from_utf8_lossy(&output.stderr));
         code = output.status.code().unwrap();

@@ -1,8 +1,6 @@
 //! Runs the script of `docs/nightly-ci.md` for two nights.
 
 use std::fs;
-use std::path::Path;
-use std::process::Command;
 
 use crate::blocks::blocks;
 use crate::common::Sandbox;
@@ -35,13 +33,7 @@ spec:
 /// Returns the exit code of the script.
 fn night(sandbox: &Sandbox, scenario: &str) -> i32 {
     fs::write(sandbox.path().join("stored.yaml"), scenario).unwrap();
-    let kab = sandbox.kab(&[]);
-    let binaries = Path::new(kab.get_program()).parent().unwrap();
-    let path = format!("{}:{}", binaries.display(), std::env::var("PATH").unwrap());
-    let mut shell = Command::new("bash");
-    shell.args(["-euc", &blocks("nightly-ci.md", "sh")[0].text]).current_dir(sandbox.path());
-    shell.envs(kab.get_envs().filter_map(|(name, value)| Some((name, value?))));
-    let output = shell.env("PATH", path).output().unwrap();
+    let output = sandbox.script(&blocks("nightly-ci.md", "sh")[0].text).output().unwrap();
     eprintln!("{}", String::from_utf8_lossy(&output.stderr));
     output.status.code().unwrap()
 }

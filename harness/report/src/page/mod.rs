@@ -275,18 +275,22 @@ impl Page {
         }
     }
 
+    fn has_neutral_verdict(&self) -> bool {
+        self.finding.as_ref().is_some_and(|found| found.status.tone == Tone::Neutral)
+    }
+
     /// Returns the objective of a search, without which its limit says nothing.
     pub fn objective(&self) -> Option<&Prose> {
-        let is_neutral = self.finding.as_ref()?.status.tone == Tone::Neutral;
-        (is_neutral && self.thresholds.is_some()).then_some(&self.answer.0)
+        if self.has_neutral_verdict() && self.thresholds.is_some() {
+            return Some(&self.answer.0);
+        }
+        None
     }
 
     /// Returns the reservations. If the verdict is neither good nor bad, the summary of all claims comes first.
     pub fn notes_on_verdict(&self) -> Vec<&Prose> {
         let mut notes = Vec::from_iter(&self.reservations);
-        let is_neutral =
-            self.finding.as_ref().is_some_and(|found| found.status.tone == Tone::Neutral);
-        if is_neutral && self.objective().is_none() {
+        if self.has_neutral_verdict() && self.thresholds.is_none() {
             notes.insert(0, &self.answer.0);
         }
         notes

@@ -68,24 +68,26 @@ impl Run {
             ..Workload::default()
         }
     }
+}
 
-    fn as_input(&self) -> Value {
-        let workload = self.workload();
-        let structure = workload.structure.unwrap();
-        json!({
-            "objects": workload.objects, "size": format!("{} B", workload.bytes), "fields": workload.fields,
-            "structure": format!("{}-{}-{}", structure.maps, structure.managed_keys, structure.managed_bytes),
-            "writes": workload.writes, "subscribers": workload.subscribers, "queued": workload.queued, "streamed": workload.streamed,
-            "memory": format!("{} B", self.measured("server.memory.limit")),
-        })
-    }
+/// Returns what a reader enters into the calculator.
+fn input_for(workload: &Workload, memory: &str) -> Value {
+    let structure = workload.structure.unwrap();
+    json!({
+        "objects": workload.objects, "size": format!("{} B", workload.bytes), "fields": workload.fields,
+        "structure": format!("{}-{}-{}", structure.maps, structure.managed_keys, structure.managed_bytes),
+        "writes": workload.writes, "subscribers": workload.subscribers, "queued": workload.queued, "streamed": workload.streamed,
+        "memory": memory,
+    })
 }
 
 #[needs(chromium)]
 #[test]
 fn no_size_that_failed_gets_a_yes_and_none_that_recovered_a_no() {
     let runs = published_runs();
-    let inputs = Vec::from_iter(runs.iter().map(Run::as_input));
+    let inputs = Vec::from_iter(runs.iter().map(|run| {
+        input_for(&run.workload(), &format!("{} B", run.measured("server.memory.limit")))
+    }));
     let (answers, _) = answers_of(&root().join("reports/published/index.html"), &inputs);
     for (run, answer) in runs.iter().zip(&answers) {
         let wrong = if run.has_recovered() { ["No,", "No:"] } else { ["Yes", "Yes"] };
@@ -110,11 +112,17 @@ fn the_table_of_the_answer_has_the_sizes_of_the_runs_and_of_the_calculator() {
     let inputs = rows.map(|(_, preset, _, memory)| {
         let sample = model.objects.samples.iter().find(|sample| sample.name == preset).unwrap();
         let Shape { bytes, fields, structure } = sample.shape;
-        json!({
-            "objects": 1_000_000, "size": format!("{bytes} B"), "fields": fields,
-            "structure": format!("{}-{}-{}", structure.maps, structure.managed_keys, structure.managed_bytes),
-            "writes": 5, "subscribers": 10, "queued": true, "memory": memory,
-        })
+        let workload = Workload {
+            objects: 1_000_000.0,
+            bytes,
+            fields,
+            structure: Some(structure),
+            writes: 5.0,
+            subscribers: 10.0,
+            queued: true,
+            ..Workload::default()
+        };
+        input_for(&workload, &memory.to_string())
     });
     let (answers, _) = answers_of(&root().join("reports/published/index.html"), &inputs);
     let runs = published_runs();

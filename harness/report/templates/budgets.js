@@ -130,8 +130,10 @@ function neededMemory(estimate, queued) {
 
 const inSeconds = (seconds) => (seconds < 2 * RULES.recoverySeconds ? `${Math.ceil(seconds)} s` : duration(seconds));
 
+const restartFigures = (ends, queued) => (format, name) => range(format, ends, (end) => end.restartWith({ queued })[name]);
+
 function recoveryText(ends, input, queued) {
-  const shown = (format, name) => range(format, ends, (end) => end.restartWith({ queued })[name]);
+  const shown = restartFigures(ends, queued);
   const memory = (withLevel) => range(size, ends, (end) => withLists(end, withLevel));
   const loads = `The API server needs ${shown(inSeconds, 'loadSeconds')} to start and to load the objects.`;
   if (!input.subscribers) return `Without watchers, the API server only loads the objects again. ${loads}`;
@@ -159,7 +161,7 @@ function recoveryBudget(ends, input) {
   const isPrecaution = peak(low, false) <= RULES.precautionShare * input.memory && listTime(low, false) <= RULES.precautionShare * RULES.listTimeout;
   const isRemedy = levelSuffices && isPrecaution, queued = input.queued || isRemedy;
   const install = 'Install the priority level of the recommended design, and tick its box under “More inputs”.';
-  const shown = (format, name) => range(format, ends, (end) => end.restartWith({ queued })[name]);
+  const shown = restartFigures(ends, queued);
   const need = shown(size, 'memory'), needs = `the API server needs ${need} of ${size(input.memory)} after a crash`;
   const rule = (end) => {
     const { memory, lists, seconds, listSeconds } = end.restartWith({ queued });

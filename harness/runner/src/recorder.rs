@@ -68,11 +68,9 @@ impl Recorder {
         self.update(|record| {
             if let Some(cell) = record.cells.last_mut() {
                 cell.settings.extend(conditions.settings.clone());
-                // A remedy can change the servers, so the report must say which setup a second text describes.
-                if let Some(remedy) = remedy_of(&cell.axes)
-                    && !record.conditions.fidelity.contains(&conditions.fidelity)
-                {
-                    conditions.fidelity.insert_str(0, &format!("With remedy {remedy}: "));
+                if let Some(remedy) = remedy_of(&cell.axes) {
+                    conditions.fidelity =
+                        changed_by(remedy, &conditions.fidelity, &record.conditions.fidelity);
                 }
             }
             match record.resumed.last_mut() {
@@ -192,6 +190,18 @@ impl Recorder {
     }
 }
 
+/// Returns the sentences of `fidelity` that `known` lacks, each with the name of the remedy. A remedy can
+/// change the servers, and a report joins the texts of all cells.
+fn changed_by(remedy: &str, fidelity: &str, known: &str) -> String {
+    let known = Vec::from_iter(sentences(known));
+    let new = sentences(fidelity).filter(|sentence| !known.contains(sentence));
+    Vec::from_iter(new.map(|sentence| format!("With remedy {remedy}: {sentence}"))).join(" ")
+}
+
+fn sentences(text: &str) -> impl Iterator<Item = &str> {
+    text.split_inclusive(". ").map(str::trim_end)
+}
+
 /// The outputs of one cell: its evidence folder, its operation log, and messages to the user.
 pub struct CellRecorder<'a> {
     /// The recorder of the whole run.
@@ -231,4 +241,20 @@ pub enum RecorderError {
     Folder(#[from] FolderError),
     #[error(transparent)]
     Events(#[from] JsonlError),
+}
+
+#[cfg(test)]
+mod tests {
+    use super::changed_by;
+
+    #[test]
+    fn only_what_a_remedy_changes_has_its_name() {
+        let known = "One machine. etcd has 1 member.";
+        assert_eq!(changed_by("quota", known, known), "");
+        let changed = changed_by("three", "One machine. etcd has 3 members.", known);
+        assert_eq!(changed, "With remedy three: etcd has 3 members.");
+        let both = format!("{known} {changed}");
+        let second = changed_by("other", "One machine. etcd has 3 members.", &both);
+        assert_eq!(second, "With remedy other: etcd has 3 members.");
+    }
 }

@@ -67,7 +67,11 @@ fn dispatch(command: Command) -> Result<Exit, Failure> {
 /// Logs warnings to stderr, or more with `-v` or `RUST_LOG`. Warnings of the kube clients are off by default,
 /// because scenarios break connections on purpose. The log of a kept system also has the restarts of its pods.
 fn init_logging(cli: &Cli) {
-    let default = ["warn,kube_client=error,kube_runtime=error", "info", "debug"];
+    let default = [
+        "warn,kube_client=error,kube_runtime=error",
+        "info,async_nats=warn,tokio_postgres=warn",
+        "debug",
+    ];
     let mut default = default[usize::from(cli.verbose.min(2))].to_owned();
     if matches!(cli.command, Command::Hold(_)) {
         default += ",kab::restarts=info";

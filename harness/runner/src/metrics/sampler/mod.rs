@@ -26,6 +26,10 @@ use crate::sync::locked;
 
 const PERIOD: Duration = Duration::from_millis(500);
 
+/// The kernel rounds each process's CPU time down to 10 ms, and PostgreSQL alone has ten processes. So this much of
+/// the machine's CPU time can be kab's own, although no process shows it.
+const ROUNDING_SECONDS: f64 = 0.2;
+
 /// A background task that writes a sample of every process twice a second.
 #[derive(Debug)]
 pub struct Sampler {
@@ -162,7 +166,8 @@ impl Host {
     fn since(&self, first: &Self, own_cpu_seconds: f64) -> Pressure {
         let wall = self.at.since(first.at).as_secs_f64().max(f64::EPSILON);
         let share = |now: Option<f64>, then: Option<f64>| Some((now? - then?) / wall);
-        let (busy, own) = ((self.busy - first.busy) / wall, own_cpu_seconds / wall);
+        let busy = without_rounding(self.busy - first.busy, own_cpu_seconds) / wall;
+        let own = own_cpu_seconds / wall;
         Pressure {
             cpu_some: share(self.cpu_waiting, first.cpu_waiting),
             io_some: share(self.io_waiting, first.io_waiting),
@@ -173,6 +178,11 @@ impl Host {
             cores: None,
         }
     }
+}
+
+/// Returns the machine's `busy` seconds, less the part beyond `own` that rounding can explain.
+fn without_rounding(busy: f64, own: f64) -> f64 {
+    busy - (busy - own).clamp(0.0, ROUNDING_SECONDS)
 }
 
 /// Returns the CPU seconds of each process. Those that have exited keep their last sample.
@@ -199,6 +209,15 @@ mod tests {
     use std::process::{Command, Stdio};
 
     use super::*;
+
+    #[test]
+    fn rounding_is_no_other_program() {
+        let others = |busy: f64, own: f64| ((without_rounding(busy, own) - own) * 100.0).round();
+        // A cell of 85 ms on an idle machine, in which 0.07 s would be 0.8 cores.
+        assert_eq!(others(0.13, 0.06), 0.0);
+        // Another program used one core for 5 s.
+        assert_eq!(others(6.0, 1.0), 480.0);
+    }
 
     /// A server that crashes must not look like another program on the machine.
     #[tokio::test]

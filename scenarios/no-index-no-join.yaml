@@ -34,6 +34,9 @@ spec:
         steps.askSmall.request.path: &cached "/api/todo?when=2061-01-01T00:00:00Z&cached=true"
         steps.askMedium.request.path: *cached
         steps.askLarge.request.path: *cached
+        # One garbage collection in the API server can cost more CPU time than 4,000 of these queries.
+        steps.askLarge.request.repeat: 40000
+        steps.askLarge.request.within: 6s
       expect: refuted
   impact: cost
   affects: { when: clients without a cache of their own often search a large collection }

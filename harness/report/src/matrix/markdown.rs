@@ -121,13 +121,14 @@ fn needs(out: &mut String, needs: &[NeedResult]) -> std::fmt::Result {
 /// Renders `method.md`, to which the report of each run links.
 pub(super) fn method(matrix: &Matrix) -> String {
     render(|out| {
-        let began = matrix.began.split('T').next().unwrap_or_default();
         writeln!(out, "# Conditions and method\n")?;
-        writeln!(
-            out,
-            "Measured from {began} on, with {}. Each report gives its own date, versions and machine.",
-            escape(&matrix.conditions)
-        )?;
+        writeln!(out, "| day | runs | versions and machine |\n|---|---:|---|")?;
+        for (day, machine, runs) in matrix.setups() {
+            writeln!(out, "| {day} | {runs} | {} |", escape(machine))?;
+        }
+        if let Some(warning) = matrix.shared_cores_warning() {
+            writeln!(out, "\n{}", escape(warning))?;
+        }
         METHOD.iter().try_for_each(|paragraph| writeln!(out, "\n{}", escape(paragraph)))?;
         if !matrix.needs.is_empty() {
             writeln!(out, "\n## What the table of needs leaves out\n")?;

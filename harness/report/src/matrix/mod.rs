@@ -22,6 +22,7 @@ mod readme;
 mod related;
 mod risk_group;
 mod row;
+mod setup;
 mod versions;
 
 use std::collections::BTreeMap;
@@ -64,7 +65,7 @@ pub struct Matrix {
     /// The CRD that the suite describes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub crd: Option<TestedCrd>,
-    /// The conditions that all runs share, in a sentence.
+    /// The versions and the machine of the first run, in a sentence.
     pub conditions: String,
     /// The systems under test, in column order.
     pub systems: Vec<String>,
@@ -209,7 +210,10 @@ impl Matrix {
             summary: record.summary.clone(),
             began: record.began.wall.to_string(),
             crd: record.crd.clone(),
-            conditions: rows().find_map(|row| row.shared_conditions.clone()).unwrap_or_default(),
+            conditions: rows()
+                .find_map(|row| row.setup.as_ref())
+                .map(setup::Setup::conditions)
+                .unwrap_or_default(),
             systems: systems.into_iter().filter(was_tested).collect(),
             rendered_by: env!("CARGO_PKG_VERSION"),
             versions: compared(ComparedAxis::Kubernetes),

@@ -16,6 +16,7 @@ use kab_verdict::tone::Tone;
 use serde::{Deserialize, Serialize};
 
 use super::RiskGroup;
+use super::setup::Setup;
 use crate::display::labels::{self, Status};
 use crate::display::numbers::byte_size;
 use crate::display::prose::unmarked;
@@ -101,9 +102,8 @@ pub struct Row {
     /// The highest values that work, if kab searched them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub thresholds: Vec<Threshold>,
-    /// Versions and hardware, which all runs of a suite share.
     #[serde(skip)]
-    pub(super) shared_conditions: Option<String>,
+    pub(super) setup: Option<Setup>,
     #[serde(skip)]
     pub finding: Option<Finding>,
     #[serde(skip)]
@@ -204,10 +204,7 @@ impl Row {
         }
         row.bugs = OperatorBugs::of(record).bugs.into_iter().map(|bug| bug.title).collect();
         row.conditions = run_conditions(&record.conditions, record);
-        let cores = caveats::shared_cores_warning(record)
-            .map(|warning| format!(". {}", warning.trim_end_matches('.')));
-        row.shared_conditions =
-            Some(shared_conditions(&record.conditions) + &cores.unwrap_or_default());
+        row.setup = Some(Setup::of(record));
         let Some(risk) = risk else { return row };
         row.risk.clone_from(&risk.id);
         row.statement.clone_from(&risk.statement);
@@ -306,19 +303,6 @@ impl Row {
             State::Complete => None,
         }
     }
-}
-
-/// Describes versions and hardware.
-fn shared_conditions(conditions: &Conditions) -> String {
-    let host = &conditions.host;
-    format!(
-        "{}; {} cores ({}), {} of memory, {}",
-        labels::versions(&conditions.versions),
-        host.cores,
-        host.cpu,
-        byte_size(host.memory_bytes),
-        host.kernel
-    )
 }
 
 /// Describes the etcd settings, the background load and the seed.

@@ -205,6 +205,32 @@ fn a_comparison_of_databases_says_what_becomes_of_each_problem() {
 }
 
 #[test]
+fn the_method_names_the_day_and_the_machine_of_each_run() {
+    let dir = tempfile::tempdir().unwrap();
+    let record = record(&["first", "second", "third"]);
+    let folder = SuiteFolder::create(dir.path(), &record).unwrap();
+    for (name, began, cpu) in [
+        ("first", "2026-12-02T10:00:00Z", "New CPU"),
+        ("second", "2026-12-01T10:00:00Z", "Old CPU"),
+        ("third", "2026-12-02T11:00:00Z", "New CPU"),
+    ] {
+        let mut run = with_scenario(Synthetic::flawless(400).of_system("hardened"), LOST);
+        run.record.clock.wall = began.parse().unwrap();
+        run.record.conditions.host.cpu = cpu.into();
+        crate::files::report(&run.save(&dir.path().join(name))).unwrap();
+    }
+    let rendered = render_matrix(&folder, &record).unwrap();
+
+    let method = read(&dir.path().join("method.md"));
+    let rows: Vec<_> = method.lines().filter(|line| line.starts_with("| 2026")).collect();
+    assert_eq!(rows.len(), 2, "{method}");
+    assert!(rows[0].starts_with("| 2026-12-01 | 1 |") && rows[0].contains("Old CPU"), "{method}");
+    assert!(rows[1].starts_with("| 2026-12-02 | 2 |") && rows[1].contains("New CPU"), "{method}");
+    let page = read(&rendered.html);
+    assert!(page.contains("2 of the runs, on 2026-12-02") && page.contains("Old CPU"));
+}
+
+#[test]
 fn a_run_shows_what_is_true_and_never_a_false_sentence() {
     let dir = tempfile::tempdir().unwrap();
     late(dir.path());

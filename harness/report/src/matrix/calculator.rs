@@ -24,7 +24,8 @@ pub(crate) fn script() -> String {
 
 /// Returns the needs, the cost model and the links to reports as JSON.
 pub(crate) fn results(matrix: &Matrix) -> String {
-    let model = matrix.costs.clone().unwrap_or_else(CostModel::published);
+    let model =
+        matrix.costs.clone().map_or_else(CostModel::published, CostModel::with_safe_cpu_times);
     json!({ "needs": matrix.needs, "model": model, "reports": reports(matrix) }).to_string()
 }
 

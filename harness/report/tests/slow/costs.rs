@@ -30,7 +30,7 @@ fn the_embedded_model_is_the_fit_of_the_published_runs_and_needs_valid_ones() {
     let mut runs = cost_runs(|name| {
         RunData::read(&Path::new("../../reports/published").join(name)).unwrap().expect(name)
     });
-    let model = CostModel::fit(&runs).unwrap();
+    let model = CostModel::fit(&runs).unwrap().with_safe_cpu_times();
     // After any write of this file, cargo compiles `kab-verdict` and all that depends on it again.
     if std::env::var_os("UPDATE").is_some() && CostModel::published() != model {
         let json = serde_json::to_string_pretty(&model).unwrap() + "\n";

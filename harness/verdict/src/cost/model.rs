@@ -8,6 +8,7 @@ use super::restart::Basis;
 use super::retention::{ETCD_SECONDS, cached_versions};
 use super::{
     ObjectCosts, ObjectSample, RULES, RequestCosts, RequestSample, Restart, Shape, Structure,
+    UnitCost,
 };
 use crate::findings::results::RunResults;
 
@@ -151,7 +152,25 @@ impl CostModel {
         Some(Self { machine, ranges, objects, requests, heap_per_crd: crds.and_then(heap_per_crd) })
     }
 
-    /// The fit of the published runs. A test keeps the two equal.
+    /// Replaces the CPU times of a faster machine with those for which [`RULES`] and the constants of a restart were
+    /// chosen. With shorter times, the rules would accept loads that failed in our tests.
+    #[must_use]
+    pub fn with_safe_cpu_times(self) -> Self {
+        let write = UnitCost { base: 8.075e-3, byte: 2.312e-7, field: 6.745e-6 };
+        if self.requests.write.base >= write.base {
+            return self;
+        }
+        let requests = RequestCosts {
+            idle_cores: 0.04533,
+            write,
+            event: UnitCost { base: 2.95e-5, byte: 1.817e-9, field: 5.678e-8 },
+            listed: UnitCost { base: 6.209e-5, byte: 1.657e-9, field: 8.534e-7 },
+            ..self.requests
+        };
+        Self { machine: "AMD EPYC, 2 cores".into(), requests, ..self }
+    }
+
+    /// The fit of the published runs, [`Self::with_safe_cpu_times`]. A test keeps the two equal.
     pub fn published() -> Self {
         serde_json::from_str(include_str!("published.json")).unwrap_or_default()
     }
@@ -251,6 +270,26 @@ mod tests {
             assert!(after.resident > before.resident, "{name}");
             assert_eq!(after.extrapolated, [name]);
         }
+    }
+
+    #[test]
+    fn a_fit_on_a_slower_machine_prolongs_a_recovery_but_a_faster_one_does_not_shorten_it() {
+        let records = Workload {
+            objects: 400_000.0,
+            bytes: 300.0,
+            fields: 8.0,
+            subscribers: 3.0,
+            ..Workload::default()
+        };
+        let list_seconds = |slowdown: f64| {
+            let mut model = CostModel::published();
+            model.requests.write.base *= slowdown;
+            model.requests.listed.base *= slowdown;
+            model.with_safe_cpu_times().predict(&records).restart.list_seconds
+        };
+        // These LISTs hit the timeout in a run, so they must not look safe.
+        assert!(list_seconds(0.4) > RULES.list_seconds);
+        assert!(list_seconds(3.0) > 2.0 * list_seconds(0.4));
     }
 
     #[test]

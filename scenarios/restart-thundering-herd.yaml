@@ -41,7 +41,8 @@ spec:
       what: Serve watches from etcd, with `--watch-cache=false`.
       cost: >-
         etcd then serves every watch and LIST of the cluster, which suits only a small control plane.
-        A compaction still deletes the history.
+        A compaction still deletes the history. And a watcher that reconnects before the API server has loaded its
+        RBAC rules gets status 403, and then lists again.
       tradeOff: >-
         The flag applies to the whole cluster.
       managed: false

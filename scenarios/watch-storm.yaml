@@ -50,7 +50,7 @@ spec:
         objects and 50 watchers each, so all watchers together get the same data.
       cost: Each level takes seats from the cluster's other levels.
       tradeOff: >-
-        The levels limit the memory, but together they run 60 LISTs at once. On two cores, Lease renewals then time out
+        The levels limit the memory, but together they run 60 LISTs at once. With too little CPU time, Lease renewals then time out
         until the storm ends.
       managed: true
       set:

@@ -96,7 +96,7 @@ function restartOf(workload, { heap, listed, loaded, busyCores }) {
 function predict(model, workload) {
   const PAGE = 4096, PAGE_HEADER = 16, PAGE_FILL = 0.9, MIN_ENTRIES = 2, ENTRY_OVERHEAD = 110;
   const CACHE_SECONDS = 75, MIN_CACHED = 100, MAX_CACHED = 102400, MAX_COMPARED = 10000;
-  const WRITE_HEAP = 15000, OBJECT_OVERHEAD = 4500, FILTER_CPU = 6e-6;
+  const WRITE_HEAP = 15000, OBJECT_OVERHEAD = 4200, FILTER_CPU = 6e-6;
   const { objects, bytes, fields, writes, subscribers, selected = 1, versions: caches = 1 } = workload;
   const wholeWatchers = subscribers * selected;
   const { maps, managedKeys, managedBytes } =

@@ -58,8 +58,8 @@ sections:
       - text: |-
           | Objects | Memory of the API server | Recovered from a crash | Ran out of memory | Plan with at most |
           |---|---:|---:|---:|---:|
-          | Flat records of 0.3 kB | 4 GB | 70,000 | 100,000 | **51,000** |
-          | Flat records of 0.3 kB | 16 GB | 300,000 | 450,000 | **220,000** |
+          | Flat records of 0.3 kB | 4 GB | 70,000 | 100,000 | **50,000** |
+          | Flat records of 0.3 kB | 16 GB | 300,000 | 450,000 | **210,000** |
           | Orders with 20 lines, 3 kB | 4 GB | 15,000 | 22,000 | **11,000** |
           | Orders with 20 lines, 3 kB | 16 GB | 70,000 | 100,000 | **49,000** |
 

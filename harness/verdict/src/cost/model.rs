@@ -18,7 +18,7 @@ const WRITE_HEAP: f64 = 15_000.0;
 
 /// Bytes of peak memory for each cached object, beside twice its heap. They matter only for small objects. Fitted to the
 /// runs of `suite:sizes`.
-const OBJECT_OVERHEAD: f64 = 4_500.0;
+const OBJECT_OVERHEAD: f64 = 4_200.0;
 
 /// Seconds of CPU time to offer an event to a watcher whose label selector rejects it. `reports/budgets.md` has the run.
 const FILTER_CPU: f64 = 6e-6;

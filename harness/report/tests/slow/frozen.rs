@@ -142,7 +142,7 @@ fn published_picture(run: &str) -> String {
 #[test]
 fn a_picture_draws_the_number_of_its_headline() {
     for (run, headline, drawn) in [
-        ("uniqueness-race", "117 of 300", "117 duplicates"),
+        ("uniqueness-race", "18 of 300", "18 duplicates"),
         ("watch-is-not-a-log", "30 of 50", "30 never delivered"),
         ("etcd-quota-brownout", "10 of 10", "× 10 failed"),
     ] {

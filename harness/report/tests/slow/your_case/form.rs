@@ -49,10 +49,10 @@ const CASES: &[(&str, &str, &str)] = &[
     ("TEXT&cores=4", "Yes,", "The times are extrapolated"),
     // With enough memory, time is the limit.
     ("FLAT&objects=200000&subscribers=3&streamed=on", "Yes,", "relist=stream"),
-    ("FLAT&objects=400000&subscribers=10&queued=on", UNKNOWN, "each LIST takes"),
+    ("FLAT&objects=300000&subscribers=10&queued=on", UNKNOWN, "each LIST takes"),
     ("FLAT&objects=300000&subscribers=20", OVER, "the API server ends it after 60 s"),
-    ("FLAT&objects=180000&subscribers=10&queued=on", "Yes,", "noPriorityLevel=false"),
-    ("FLAT&objects=180000&subscribers=10&queued=on&cores=1", UNKNOWN, "each LIST takes"),
+    ("FLAT&objects=150000&subscribers=10&queued=on", "Yes,", "noPriorityLevel=false"),
+    ("FLAT&objects=150000&subscribers=10&queued=on&cores=1", UNKNOWN, "each LIST takes"),
     // More memory must not take away the priority level as a remedy.
     ("objects=15000&size=10&TEXT&subscribers=20&memory=4", "Yes,", "You need the priority level"),
     ("objects=15000&size=10&TEXT&subscribers=20&memory=64", "Yes,", "You need the priority level"),

@@ -155,19 +155,23 @@ impl CostModel {
     /// Replaces the CPU times of a faster machine with those for which [`RULES`] and the constants of a restart were
     /// chosen. With shorter times, the rules would accept loads that failed in our tests.
     #[must_use]
-    pub fn with_safe_cpu_times(self) -> Self {
+    pub fn with_safe_cpu_times(mut self) -> Self {
         let write = UnitCost { base: 8.075e-3, byte: 2.312e-7, field: 6.745e-6 };
-        if self.requests.write.base >= write.base {
-            return self;
+        let event = UnitCost { base: 2.95e-5, byte: 1.817e-9, field: 5.678e-8 };
+        let listed = UnitCost { base: 6.209e-5, byte: 1.657e-9, field: 8.534e-7 };
+        let costs = &mut self.requests;
+        if costs.write.base < write.base {
+            costs.write = write;
+            costs.idle_cores = 0.04533;
+            self.machine = "AMD EPYC, 2 cores".into();
         }
-        let requests = RequestCosts {
-            idle_cores: 0.04533,
-            write,
-            event: UnitCost { base: 2.95e-5, byte: 1.817e-9, field: 5.678e-8 },
-            listed: UnitCost { base: 6.209e-5, byte: 1.657e-9, field: 8.534e-7 },
-            ..self.requests
-        };
-        Self { machine: "AMD EPYC, 2 cores".into(), requests, ..self }
+        if costs.event.base < event.base {
+            costs.event = event;
+        }
+        if costs.listed.base < listed.base {
+            costs.listed = listed;
+        }
+        self
     }
 
     /// The fit of the published runs, [`Self::with_safe_cpu_times`]. A test keeps the two equal.
@@ -281,15 +285,16 @@ mod tests {
             subscribers: 3.0,
             ..Workload::default()
         };
-        let list_seconds = |slowdown: f64| {
+        let list_seconds = |of_writes: f64, of_lists: f64| {
             let mut model = CostModel::published();
-            model.requests.write.base *= slowdown;
-            model.requests.listed.base *= slowdown;
+            model.requests.write.base *= of_writes;
+            model.requests.listed.base *= of_lists;
             model.with_safe_cpu_times().predict(&records).restart.list_seconds
         };
         // These LISTs hit the timeout in a run, so they must not look safe.
-        assert!(list_seconds(0.4) > RULES.list_seconds);
-        assert!(list_seconds(3.0) > 2.0 * list_seconds(0.4));
+        assert!(list_seconds(0.4, 0.4) > RULES.list_seconds);
+        assert!(list_seconds(3.0, 0.4) > RULES.list_seconds);
+        assert!(list_seconds(3.0, 3.0) > 2.0 * list_seconds(0.4, 0.4));
     }
 
     #[test]

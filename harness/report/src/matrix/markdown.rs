@@ -24,7 +24,12 @@ pub(super) fn markdown(matrix: &Matrix) -> String {
 
 fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     writeln!(out, "# kab, suite {}\n\n{}\n", escape(&matrix.suite), escape(&matrix.summary))?;
-    writeln!(out, "Started {}. {}.\n", escape(&matrix.began), escape(&matrix.conditions))?;
+    let setups = matrix.setups();
+    if setups.iter().all(|(_, machine, _)| *machine == setups[0].1) {
+        writeln!(out, "Started {}. {}.\n", escape(&matrix.began), escape(&matrix.conditions))?;
+    } else {
+        writeln!(out, "The runs have [different versions or machines](method.md).\n")?;
+    }
     for note in matrix.notes() {
         writeln!(out, "{}\n", escape_prose(&prose(note)))?;
     }

@@ -228,6 +228,8 @@ fn the_method_names_the_day_and_the_machine_of_each_run() {
     assert!(rows[1].starts_with("| 2026-12-02 | 2 |") && rows[1].contains("New CPU"), "{method}");
     let page = read(&rendered.html);
     assert!(page.contains("2 of the runs, on 2026-12-02") && page.contains("Old CPU"));
+    let overview = read(&dir.path().join("matrix.md"));
+    assert!(overview.contains("[different versions or machines](method.md)"), "{overview}");
 }
 
 #[test]

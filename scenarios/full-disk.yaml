@@ -164,10 +164,10 @@ spec:
       problem: refuted
       statement: After space is freed, every acknowledged write is still stored.
       otherwise: After space is freed, at least one acknowledged write is missing.
+      needs: [before.stored.expected > 0]
       # etcd can exit before it acknowledges a write to the full disk.
-      needs: [before.stored.expected > 0, full.ops.ok >= 0]
-      confirmed: before.stored.missing == 0 && full.stored.missing == 0
-      refuted: before.stored.missing > 0 || full.stored.missing > 0
+      confirmed: before.stored.missing == 0 && (full.ops.ok == 0 || full.stored.missing == 0)
+      refuted: before.stored.missing > 0 || (full.ops.ok > 0 && full.stored.missing > 0)
       threshold: One missing write refutes this.
       expect: { hardened: confirmed, conventional: confirmed }
 

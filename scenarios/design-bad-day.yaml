@@ -184,6 +184,8 @@ spec:
       statement: Over this whole run, the p99 of creates and updates is at most 1 s.
       otherwise: The restart slows creates and updates down, so that their p99 over the whole run is above 1 s.
       problem: refuted
+      # A restart lasts little more than 1 % of the run, so this p99 and the next vary widely. A night still compares both numbers.
+      chance: true
       confirmed: write.response.p99 <= duration("1s")
       refuted: write.response.p99 > duration("1s")
       shows: { what: "response time, p99", value: write.response.p99 }
@@ -193,6 +195,7 @@ spec:
       statement: Over this whole run, the p99 of the delivery latency is at most 1 s.
       otherwise: The restart delays events, so that their p99 over the whole run is above 1 s.
       problem: refuted
+      chance: true
       confirmed: watch.lag.p99 <= duration("1s")
       refuted: watch.lag.p99 > duration("1s")
       shows: { what: "delivery latency, p99", value: watch.lag.p99 }

@@ -155,6 +155,10 @@ fn a_crashed_process_does_not_hide_a_lost_write() {
 fn a_refuted_promise_does_not_become_the_first_reference() {
     let review = first_run(&[], refuted());
     assert!(review.is_red() && !review.runs[0].becomes_reference);
+    let has_advice =
+        |review: Review| review.runs[0].symptoms[0].detail.contains("`expect: refuted`");
+    assert!(has_advice(review));
+    assert!(!has_advice(first_run(&[good()], refuted())));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Checks that the pages in `reports/` have today's verdicts and meet kab's rules for findings, and that the README agrees.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::read_to_string;
 use std::path::{Path, PathBuf};
@@ -12,6 +12,7 @@ use kab_report::publish::Publication;
 use kab_scenario::load_suite;
 use kab_scenario::suite::{FAMILIES, list_suite};
 use kab_test_needs::needs;
+use kab_verdict::alarm::Review;
 use kab_verdict::experiment::Class;
 use kab_verdict::tone::Tone;
 use serde_json::Value;
@@ -230,6 +231,21 @@ fn the_published_results_are_those_of_todays_code_and_scenarios_and_meet_the_rul
             "{:#?}",
             matrix.needs
         );
+    }
+}
+
+/// A scenario that raises an alarm without a reference never gets one, so each night would be red.
+#[needs(variants)]
+#[test]
+fn the_published_runs_would_pass_a_first_night() {
+    for (suite, name) in
+        [("nightly", "published"), ("nodes", "nodes"), ("consistency", "consistency")]
+    {
+        let publication = revised(suite, name);
+        let runs = publication.results(kab_verdict::reevaluate);
+        let review = Review::of(&publication.record.runs, &BTreeMap::new(), &[], &runs);
+        let red: Vec<_> = review.runs.iter().filter(|run| !run.symptoms.is_empty()).collect();
+        assert!(!review.is_red(), "{red:#?}");
     }
 }
 

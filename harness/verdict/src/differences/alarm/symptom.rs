@@ -142,12 +142,18 @@ pub(super) fn all(
             (&change.run, &change.cell, &change.claim) == (&run.name, &verdict.cell, &verdict.claim)
                 && change.is_regression()
         });
-        all.extend(verdict_kind(run, verdict, is_worse, earlier.is_some()).map(|kind| Symptom {
+        let Some(kind) = verdict_kind(run, verdict, is_worse, earlier.is_some()) else { continue };
+        let mut symptom = Symptom {
             kind,
             cell: verdict.cell.clone(),
             subject: verdict.claim.clone(),
             detail: describe(verdict),
-        }));
+        };
+        // There is no folder in the reference that one could delete to accept it.
+        if kind == Kind::WorseVerdict && earlier.is_none() && verdict.expected.is_none() {
+            symptom = symptom.with_remark("To accept this, give the claim `expect: refuted`.");
+        }
+        all.push(symptom);
     }
     let numbers = changes.iter().flat_map(|changes| &changes.numbers);
     all.extend(

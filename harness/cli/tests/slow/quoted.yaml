@@ -11,14 +11,10 @@ verdicts:
       run: size-limits/flat-16gb
       claim: it-recovers
       verdict: confirmed
-    - words: it kept up with 25 writes per second
-      run: published/design-size-replicated
-      claim: the-load-is-carried
-      verdict: confirmed
-    - words: a test with 50 was inconclusive
+    - words: it kept up with 50 writes per second
       run: published/design-size
       claim: the-load-is-carried
-      verdict: inconclusive
+      verdict: confirmed
     - words: updates can still fill etcd
       run: published/etcd-quota-brownout
       claim: updates-bypass-the-limits
@@ -93,10 +89,6 @@ verdicts:
       run: published/design-size-replicated
       claim: the-load-is-carried
       verdict: confirmed
-    - words: also in a rolling restart
-      run: published/design-bad-day-rolling
-      claim: it-recovers
-      verdict: confirmed
   docs/design.md:
     - words: The obvious ways lose data
       run: published/retention
@@ -111,6 +103,10 @@ verdicts:
       run: published/design-bad-day
       claim: it-recovers
       verdict: confirmed
+    - words: The published rolling restart decides nothing about a recovery
+      run: published/design-bad-day-rolling
+      claim: it-recovers
+      verdict: inconclusive
   docs/update-loops.md:
     - words: This works only before etcd is full
       run: published/update-rate-limit
@@ -159,14 +155,14 @@ verdicts:
       run: size-limits/flat-16gb-more-streamed
       claim: it-recovers
       verdict: confirmed
-    - words: it carried 25 writes per second
+    - words: it carried 50 writes per second
+      run: published/design-size
+      claim: the-load-is-carried
+      verdict: confirmed
+    - words: we tested only 25 writes per second
       run: published/design-size-replicated
       claim: the-load-is-carried
       verdict: confirmed
-    - words: 50 writes per second, the run could not decide
-      run: published/design-size
-      claim: the-load-is-carried
-      verdict: inconclusive
   README.md:
     - words: A full etcd also rejected
       run: published/etcd-quota-brownout

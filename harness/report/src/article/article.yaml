@@ -252,8 +252,8 @@ sections:
           **If you need none of them, and the calculator accepts your numbers, start from [the recommended design](../../docs/design.md).** That is a Helm chart and a few rules for your own application, and not one of the three backends above. It has the quota,
           the priority level and the narrow role from this article. In a shared cluster, add the webhook that limits writes.
       - text: >-
-          The speeds above are not those of this design. In [kab's published runs of it](../../reports/design.md#loads-that-we-tested), it carried 25 writes per second with 20 watchers for 15 minutes, with replicated servers on two CPU cores.
-          With single servers and 50 writes per second, the run could not decide whether the response times met the objective.
+          The speeds above are not those of this design. In [kab's published runs of it](../../reports/design.md#loads-that-we-tested), it carried 50 writes per second with 30 watchers for 15 minutes, with single servers on two CPU cores.
+          With replicated servers on the same cores, we tested only 25 writes per second.
       - if: [cascade, restore]
         text: >-
           You also need a backup outside the cluster, because the data do not outlive it. Practise the restore, because [one with kubectl alone lost objects](cluster-loss/report.md).

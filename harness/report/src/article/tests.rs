@@ -49,8 +49,8 @@ fn the_figures_are_those_of_the_runs_and_no_link_leaves_a_folder_outside_the_rep
 #[test]
 fn the_answer_has_paragraphs_and_each_panel_of_a_picture_names_its_number() {
     let [markdown, html]: [String; 2] = pages(|_| ()).try_into().unwrap();
-    assert!(markdown.contains("inconclusive.\n\nUse a database"));
-    assert!(html.contains("inconclusive.</p><p>Use a database"));
+    assert!(markdown.contains("30 watchers.\n\nUse a database"));
+    assert!(html.contains("30 watchers.</p><p>Use a database"));
     assert!(html.contains("✓ kills for lack of memory after one crash: 0"));
     assert!(html.contains("Memory of the API server highest point: "));
 }

@@ -31,7 +31,7 @@ answers:
   suited: >-
     In kab's published tests, custom resources held tens of thousands of small objects on an API server with 4 GB, and a few hundred thousand with 16 GB.
     The limit is the recovery from a crash, when all clients that watch the objects load them again: the API server then runs out of memory, or their requests time out.
-    On two CPU cores, it accepted 400 creates per second for a few seconds; in tests of 15 minutes, it kept up with 25 writes per second, and a test with 50 was inconclusive.
+    On two CPU cores, it accepted 400 creates per second for a few seconds; in a test of 15 minutes, it kept up with 50 writes per second and 30 watchers.
 
 backends:
   systems: [naive, hardened, conventional]
@@ -87,6 +87,7 @@ capacity:
         size: *size
         yes: "after a crash and a pause of 4 s, the server needed {test:back.took} to become ready, {test:write.ops.scheduled - write.ops.ok} writes and {test:renewed.attempts - renewed.outcomes.applied} Lease renewals failed, and the watchers had caught up after {test:write.watched.recovery.took}; over five minutes, the p99 was {test:write.response.p99} for writes and {test:watch.lag.p99} for events"
         no: &stuck no recovery without a loss within five minutes
+        undecided: &noStorm "a recovery counts only if each watcher lists again, and {test:write.watched.relisted} did; {test:write.ops.scheduled - write.ops.ok} writes failed"
     - setup: The same, on two servers and three members
       calm:
         test: { run: design-size-replicated, cell: bare, metIf: *carried }
@@ -99,6 +100,7 @@ capacity:
         size: *size
         yes: "in a rolling restart, {test:write.ops.scheduled - write.ops.ok} writes failed, and all watchers caught up; over five minutes, the p99 was {test:write.response.p99} for writes and {test:watch.lag.p99} for events"
         no: *stuck
+        undecided: *noStorm
     - setup: PostgreSQL and NATS
       calm:
         test: { run: postgresql-size, cell: conventional, metIf: *carried }

@@ -192,7 +192,7 @@ fn the_table_of_capacity_follows_the_verdicts() {
     assert_eq!(["report.md", "Failed"].map(|text| carried.matches(text).count()), [5, 0]);
     assert_eq!(failed.matches("Failed").count(), 5);
     let undecided = undecided.unwrap();
-    assert_eq!(["report.md", "[**Not decided"].map(|text| undecided.matches(text).count()), [3, 3]);
+    assert_eq!(["report.md", "[**Not decided"].map(|text| undecided.matches(text).count()), [5, 5]);
     runs.iter_mut().for_each(|run| run.record.validity.invalidate("The disk was full."));
     assert_eq!(Capacity::of(&runs.iter().collect::<Vec<_>>()), None);
 }

@@ -109,7 +109,7 @@ const CASES: &[(&str, &str, &str)] = &[
     (
         "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=50&subscribers=30&queued=on",
         "Yes,",
-        "the recommended design used 1.39",
+        "the recommended design used 1.26",
     ),
     // `design-bad-day` with its default load, which no published run has.
     (

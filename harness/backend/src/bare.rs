@@ -23,6 +23,7 @@ use crate::deploy::access::{
     FULL_ACCESS, Rule, grant, grant_cluster_admin, grant_cluster_reader, grant_in,
 };
 use crate::deploy::process::Processes;
+use crate::deploy::saved_account::saved_account;
 use crate::deploy::{
     DeployError, DeploySpec, MANAGER, all_metadata, apply, apply_namespace, await_established,
     retry_until_ok, stored_entity,
@@ -125,19 +126,22 @@ impl BareSystem {
     /// The account has full access, because this system tests the resource and not RBAC. It is
     /// an ordinary account, so API Priority and Fairness applies to it.
     pub async fn load_account(&self, index: u16) -> Result<PathBuf, DeployError> {
-        let name = load_account(index);
-        match self.namespaced {
-            true => grant(&self.spec, &self.client, MANAGER, &name, FULL_ACCESS).await,
-            false => grant_cluster_admin(&self.spec, &self.client, MANAGER, &name).await,
-        }
+        self.account(&load_account(index), FULL_ACCESS).await
     }
 
     /// Creates the service account for watchers and returns the path of its kubeconfig.
     /// The account is read-only unless the resource is cluster-scoped.
     pub async fn watch_account(&self) -> Result<PathBuf, DeployError> {
+        self.account(WATCH_ACCOUNT, WATCHER).await
+    }
+
+    async fn account(&self, name: &str, rules: &[Rule]) -> Result<PathBuf, DeployError> {
+        if let Some(path) = saved_account(&self.spec, &self.client, name, rules).await {
+            return Ok(path);
+        }
         match self.namespaced {
-            true => grant(&self.spec, &self.client, MANAGER, WATCH_ACCOUNT, WATCHER).await,
-            false => grant_cluster_admin(&self.spec, &self.client, MANAGER, WATCH_ACCOUNT).await,
+            true => grant(&self.spec, &self.client, MANAGER, name, rules).await,
+            false => grant_cluster_admin(&self.spec, &self.client, MANAGER, name).await,
         }
     }
 

@@ -191,9 +191,13 @@ async fn create_account(
     apply(&accounts, manager, name, &account(namespace, name)).await?;
     let token = token(&accounts, name).await?;
     await_authorized(spec, client, &user(namespace, name), namespace, rules).await?;
-    let path = spec.work_dir.join(format!("{name}.kubeconfig"));
+    let path = kubeconfig_path(spec, name);
     write_json(&path, &kubeconfig(&spec.kubeconfig, namespace, name, &token)?)?;
     Ok(path)
+}
+
+pub(super) fn kubeconfig_path(spec: &DeploySpec, account: &str) -> PathBuf {
+    spec.work_dir.join(format!("{account}.kubeconfig"))
 }
 
 fn account(namespace: &str, name: &str) -> serde_json::Value {
@@ -228,7 +232,7 @@ fn subject(namespace: &str, account: &str) -> serde_json::Value {
     json!({ "kind": "ServiceAccount", "name": account, "namespace": namespace })
 }
 
-fn user(namespace: &str, account: &str) -> String {
+pub(super) fn user(namespace: &str, account: &str) -> String {
     format!("system:serviceaccount:{namespace}:{account}")
 }
 
@@ -263,20 +267,32 @@ async fn await_authorized(
     rules: &[Rule],
 ) -> Result<(), DeployError> {
     for client in spec.with_replicas(client).await? {
-        let reviews: Api<SubjectAccessReview> = Api::all(client);
-        for (rule, verb) in
-            rules.iter().flat_map(|rule| rule.verbs.iter().map(move |verb| (rule, verb)))
-        {
-            let review = review(user, namespace, rule, verb);
-            let what = format!("{user} may {verb} {}", rule.resource);
-            let allowed = async || {
-                let result = reviews.create(&PostParams::default(), &review).await;
-                result.is_ok_and(|review| review.status.is_some_and(|status| status.allowed))
-            };
-            poll_until(what, allowed).await?;
+        for (what, review) in reviews(user, namespace, rules) {
+            poll_until(what, async || is_allowed(&client, &review).await).await?;
         }
     }
     Ok(())
+}
+
+pub(super) async fn is_allowed(client: &Client, review: &SubjectAccessReview) -> bool {
+    let result = Api::all(client.clone()).create(&PostParams::default(), review).await;
+    result.is_ok_and(|review| review.status.is_some_and(|status| status.allowed))
+}
+
+/// Returns a review for each verb of `rules`, with what it asks in words.
+pub(super) fn reviews(
+    user: &str,
+    namespace: &str,
+    rules: &[Rule],
+) -> Vec<(String, SubjectAccessReview)> {
+    let mut all = Vec::new();
+    for rule in rules {
+        for verb in rule.verbs {
+            let what = format!("{user} may {verb} {}", rule.resource);
+            all.push((what, review(user, namespace, rule, verb)));
+        }
+    }
+    all
 }
 
 fn review(user: &str, namespace: &str, rule: &Rule, verb: &str) -> SubjectAccessReview {

@@ -21,6 +21,7 @@ pub(crate) mod container;
 mod error;
 mod files;
 pub mod process;
+pub(crate) mod saved_account;
 pub(crate) mod stuck_deletion;
 
 pub use api::{LAB_LABEL, apply, await_served, labelled};

@@ -14,8 +14,9 @@ use kube::Client;
 use kube::api::Api;
 
 use crate::defect::Defects;
-use crate::deploy::access::grant;
+use crate::deploy::access::{Rule, grant};
 use crate::deploy::process::{Processes, start};
+use crate::deploy::saved_account::saved_account;
 use crate::deploy::{DeployError, DeploySpec, all_metadata, stored_entity};
 use crate::entity::Todo;
 use objects::roles;
@@ -72,13 +73,19 @@ impl KubernetesSystem {
     /// Creates the service account for load `index` and returns the path of its kubeconfig.
     /// Loads must not run as administrators, who are exempt from API Priority and Fairness.
     pub async fn load_account(&self, index: u16) -> Result<PathBuf, DeployError> {
-        let (manager, name) = (manager(&self.spec), format!("load-{index}"));
-        grant(&self.spec, &self.client, &manager, &name, roles::LOAD).await
+        self.account(&format!("load-{index}"), roles::LOAD).await
     }
 
     /// Creates a read-only service account for watchers and returns the path of its kubeconfig.
     pub async fn watch_account(&self) -> Result<PathBuf, DeployError> {
-        grant(&self.spec, &self.client, &manager(&self.spec), "watcher", roles::WATCHER).await
+        self.account("watcher", roles::WATCHER).await
+    }
+
+    async fn account(&self, name: &str, rules: &[Rule]) -> Result<PathBuf, DeployError> {
+        if let Some(path) = saved_account(&self.spec, &self.client, name, rules).await {
+            return Ok(path);
+        }
+        grant(&self.spec, &self.client, &manager(&self.spec), name, rules).await
     }
 
     /// Returns the gateway's base URL, such as `http://127.0.0.1:41001`.

@@ -6,6 +6,7 @@ mod conventional {
     mod system;
 }
 mod kubernetes {
+    mod accounts;
     mod conformance;
     mod delivery;
     mod hardened;

@@ -12,7 +12,8 @@ spec:
     Two tenants share an API server, or a PostgreSQL table. The noisy tenant has 32 clients that
     read all its 5,000 objects as JSON, again and again. The quiet tenant reads and patches single
     objects through its gateway, which has its own priority level. How much longer do these requests
-    take? The API server counts its objects every 2 s instead of every minute, so it knows the size of
+    take after 12 s of this flood? At first they can be faster, because the API server needs up to 10 s to give
+    the LISTs more seats. It counts its objects every 2 s instead of every minute, so it knows the size of
     each LIST. Each client waits for its response, so the faster system serves more lists. The API
     server has its default number of seats, which does not depend on its CPU cores.
   evidence:
@@ -136,7 +137,7 @@ spec:
         path: /apis/k8sasbackend.com/v1/namespaces/noisy/todos
         repeat: 10000
         inFlight: 32
-        within: 12s
+        within: 22s
         deadline: 60s
     - name: floodRows
       systems: [conventional]
@@ -145,10 +146,11 @@ spec:
         statement: >-
           SET app.tenant = 'noisy';
           SELECT count(*), json_agg(todo ORDER BY code) FROM kab.todo
-        repeat: { clients: 32, for: 12s }
+        repeat: { clients: 32, for: 22s }
+    # An idle level has lent its seats to others, and gets them back at the next adjustment, which comes every 10 s.
     - name: crowded
       parallel: true
-      after: 2s
+      after: 12s
       load: { rate: 20/s, duration: 8s, mix: { get: 4, patch: 1 }, keys: { of: fill }, workers: 2 }
     # As behind a connection pool, in which the other 31 clients would wait.
     - name: floodPooled

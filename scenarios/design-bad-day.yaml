@@ -145,7 +145,7 @@ spec:
       shows: { what: "time until it was ready, with its shutdown in a rolling restart", value: back.took }
 
     - id: watchers-list-again
-      statement: Watchers cannot resume, and get all orders again.
+      statement: At least one watcher cannot resume, and gets all orders again.
       problem: never
       confirmed: write.watched.relisted > 0
       refuted: write.watched.relisted == 0 && current.missing == 0
@@ -184,7 +184,7 @@ spec:
       statement: Over this whole run, the p99 of creates and updates is at most 1 s.
       otherwise: The restart slows creates and updates down, so that their p99 over the whole run is above 1 s.
       problem: refuted
-      # A restart lasts little more than 1 % of the run, so this p99 and the next vary widely. A night still compares both numbers.
+      # A restart lasts little more than 1 % of the run, so this p99 and the next vary widely.
       chance: true
       confirmed: write.response.p99 <= duration("1s")
       refuted: write.response.p99 > duration("1s")

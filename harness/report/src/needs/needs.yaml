@@ -87,7 +87,7 @@ capacity:
         size: *size
         yes: "after a crash and a pause of 4 s, the server needed {test:back.took} to become ready, {test:write.ops.scheduled - write.ops.ok} writes and {test:renewed.attempts - renewed.outcomes.applied} Lease renewals failed, and the watchers had caught up after {test:write.watched.recovery.took}; over five minutes, the p99 was {test:write.response.p99} for writes and {test:watch.lag.p99} for events"
         no: &stuck no recovery without a loss within five minutes
-        undecided: &noStorm "a recovery counts only if each watcher lists again, and {test:write.watched.relisted} did; {test:write.ops.scheduled - write.ops.ok} writes failed"
+        undecided: &noStorm "a recovery counts only if each watcher lists again, and {test:write.watched.relisted} of {test:watch.watchers} did; {test:write.ops.scheduled - write.ops.ok} writes failed"
     - setup: The same, on two servers and three members
       calm:
         test: { run: design-size-replicated, cell: bare, metIf: *carried }

@@ -84,8 +84,8 @@ spec:
     - { name: revocation, arms: [stale-reads], systems: *kubernetes, parallel: true, after: 10s, request: *revoke }
     # The API server reconnects to etcd with a backoff, which has grown to most of a minute by now.
     - { name: etcdBack, fault: { restart: etcd } }
-    - { name: etcdReadsAfter, parallel: true, load: { <<: *reads, duration: 65s } }
-    - { name: etcdWritesAfter, parallel: true, load: { <<: *writes, duration: 65s } }
+    - { name: etcdReadsAfter, parallel: true, chance: true, load: { <<: *reads, duration: 65s } }
+    - { name: etcdWritesAfter, parallel: true, chance: true, load: { <<: *writes, duration: 65s } }
 
     - { name: apiDown, fault: { kill: kube-apiserver } }
     - { name: apiReads, load: *readsDuring }

@@ -74,8 +74,9 @@ spec:
     - { name: probeFreeSql, systems: *sql, load: &probe { arrivals: { closed: { clients: 1, until: 3s } } } }
     - { name: probeFree, systems: &bare [bare], load: { <<: *probe, via: apiserver } }
     - { name: limited, systems: *both, fault: &slowest { node: { name: store, becomes: throttled, to: { iops: 120, perSecond: 25MB } } } }
-    - { name: probeLimitedSql, systems: *sql, load: *probe }
-    - { name: probeLimited, systems: *bare, load: { <<: *probe, via: apiserver } }
+    # The kernel lets writes pass in bursts, so a single write is either fast or slow, and the median jumps between the two.
+    - { name: probeLimitedSql, systems: *sql, chance: true, load: *probe }
+    - { name: probeLimited, systems: *bare, chance: true, load: { <<: *probe, via: apiserver } }
 
     - { name: toFast, systems: *both, fault: { node: { name: store, becomes: throttled, to: { iops: 3000, perSecond: 125MB } } } }
     - name: fastSql

@@ -171,6 +171,21 @@ fn a_headline_that_chance_decides_is_no_regression() {
     }
 }
 
+#[test]
+fn chance_in_a_step_excuses_its_times_but_no_missing_object() {
+    for (step, missing, is_regression) in
+        [("other", 0, true), ("write", 0, false), ("write", 500, true)]
+    {
+        let a = run(Synthetic::noisy(2_000, 0));
+        let mut b = run(Synthetic::noisy(2_000, 5_000));
+        b.chance_steps = vec![step.to_owned()];
+        b.cells[0].steps[0].stored.as_mut().unwrap().missing = missing;
+        let found = changes(&[a], &[b]).unwrap();
+        assert_eq!(found.regression, is_regression, "{step} {missing}: {:#?}", found.numbers);
+        assert!(found.numbers.iter().any(|number| number.measurement == "write.response.p50"));
+    }
+}
+
 /// Returns a run on the CPU `model`, whose writes take these microseconds more on Kubernetes and on PostgreSQL.
 fn beside_postgresql(model: &str, [kubernetes, postgresql]: [u64; 2]) -> RunResults {
     let (mut both, mut control) =
@@ -183,6 +198,43 @@ fn beside_postgresql(model: &str, [kubernetes, postgresql]: [u64; 2]) -> RunResu
     both.cells.append(&mut control.cells);
     model.clone_into(&mut both.record.conditions.host.cpu);
     both
+}
+
+/// Returns a run with two cells of one system. In the second, writes take `delay` microseconds more, and this `share` of
+/// the CPU is busy.
+fn light_and_heavy(delay: u64, share: f64) -> RunResults {
+    let (mut both, mut heavy) =
+        (run(Synthetic::noisy(2_000, 0)), run(Synthetic::noisy(2_000, delay)));
+    heavy.record.cells[0].id = "heavy".into();
+    heavy.cells[0].cell = "heavy".into();
+    both.record.cells.append(&mut heavy.record.cells);
+    both.cells.append(&mut heavy.cells);
+    let cores = f64::from(both.record.conditions.host.cores);
+    for (cell, share) in both.record.cells.iter_mut().zip([0.2, share]) {
+        let pressure = cell.pressure.as_mut().unwrap();
+        (pressure.busy_cores, pressure.own_cores) = (share * cores, share * cores);
+    }
+    both
+}
+
+#[test]
+fn a_cell_that_was_overloaded_before_may_vary_if_a_lighter_one_is_compared() {
+    for (share_before, delay, has_light_cell, is_regression) in [
+        (0.9, 200_000, true, false),
+        (0.9, 2_000_000, true, true),
+        (0.5, 200_000, true, true),
+        (0.9, 200_000, false, true),
+    ] {
+        let mut runs = [light_and_heavy(40_000, share_before), light_and_heavy(delay, 0.95)];
+        for run in runs.iter_mut().filter(|_| !has_light_cell) {
+            run.record.cells.remove(0);
+            run.cells.remove(0);
+        }
+        let [a, b] = runs;
+        let found = changes(&[a], &[b]).unwrap();
+        let says_so = found.not_compared.iter().any(|number| number.gap == Gap::Overload);
+        assert_eq!((found.regression, says_so), (is_regression, !is_regression), "{found:#?}");
+    }
 }
 
 #[test]
@@ -297,6 +349,15 @@ fn a_fall_is_judged_by_the_measurement_or_by_the_scenario() {
         assert_eq!(found.regression, expected == Some(Trend::Worse), "{fields}");
         let asks = found.not_compared.iter().any(|number| number.gap == Gap::NoDirection);
         assert_eq!(asks, expected == Some(Trend::Changed), "{fields}");
+    }
+}
+
+#[test]
+fn a_computed_count_must_rise_by_more_than_chance() {
+    let fields = "value: write.ops.ok - 300, of: write.ops.scheduled, better: lower";
+    for (count, is_regression) in [(301, false), (330, true)] {
+        let [a, b] = [300, count].map(|count| with_headline(count, false, fields));
+        assert_eq!(changes(&[a], &[b]).unwrap().regression, is_regression, "{count}");
     }
 }
 

@@ -20,6 +20,7 @@ const fn reason(gap: Gap) -> &'static str {
         Gap::NoInterval => "no interval, so only a large change would count",
         Gap::RoundsVary => "the medians differ, but the rounds vary too much to tell",
         Gap::CpuSpeed => "changed by as much as the speed of the CPU",
+        Gap::Overload => "changed, but that load saturated the CPU already in A",
         Gap::AssumedDirection => {
             "kab guessed the better direction, because the scenario has no headline.better"
         }

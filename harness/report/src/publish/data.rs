@@ -15,7 +15,7 @@ use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES};
 use kab_scenario::load::sha256;
 use kab_scenario::model::Claim;
 use kab_scenario::{Loaded, Plan, Problems, load_stored, load_text};
-use kab_verdict::results::RunResults;
+use kab_verdict::results::{RunResults, chance_steps};
 use kab_verdict::{Evaluation, StoredRun};
 use serde::{Deserialize, Serialize};
 
@@ -230,9 +230,11 @@ impl RunData {
 
     /// Converts the evaluation of this run into the results of the suite entry `name`.
     pub(crate) fn results(&self, name: &str, evaluation: Evaluation) -> RunResults {
+        let spec = self.plan().map(|plan| &plan.scenario.spec);
         RunResults {
             claims: evaluation.claims,
-            headline: self.plan().and_then(|plan| plan.scenario.spec.headline.clone()),
+            headline: spec.and_then(|spec| spec.headline.clone()),
+            chance_steps: spec.map(|spec| chance_steps(&spec.steps)).unwrap_or_default(),
             thresholds: evaluation.thresholds,
             ..RunResults::with_scenario(name, None, evaluation.record, evaluation.cells)
         }

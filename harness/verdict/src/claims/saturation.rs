@@ -10,7 +10,7 @@ use crate::measure::measurements::CellMeasurements;
 use crate::measure::server::{ETCD, Servers};
 
 /// Above this share of busy CPU cores, requests wait for the machine.
-const MAX_BUSY_SHARE: f64 = 0.75;
+pub(crate) const MAX_BUSY_SHARE: f64 = 0.75;
 
 /// etcd advises p99s below 10 ms and 25 ms. Busy cores alone can exceed these, so kab needs far more: this mean time of a sync,
 /// or of a commit, which is due every 100 ms and blocks requests.

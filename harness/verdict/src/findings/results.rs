@@ -4,7 +4,7 @@
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::{RoundOutcome, RunRecord, VerdictRecord};
 use kab_scenario::load_stored;
-use kab_scenario::model::{Claim, Headline};
+use kab_scenario::model::{Claim, Headline, Step};
 
 use crate::findings::threshold::{Threshold, thresholds};
 use crate::findings::tone::{Tone, apply_problem_defaults};
@@ -25,6 +25,8 @@ pub struct RunResults {
     pub claims: Vec<Claim>,
     /// Defines the scenario's most important number.
     pub headline: Option<Headline>,
+    /// The names of the steps whose times and failures chance decides.
+    pub chance_steps: Vec<String>,
     /// The highest values that work, where kab searched them.
     pub thresholds: Vec<Threshold>,
 }
@@ -44,6 +46,11 @@ pub fn paired<'a>(
     b: &'a [RunResults],
 ) -> Vec<(&'a RunResults, &'a RunResults)> {
     a.iter().filter_map(|run| Some((run, b.iter().find(|other| other.name == run.name)?))).collect()
+}
+
+/// Returns the names of the `steps` that have `chance: true`.
+pub fn chance_steps(steps: &[Step]) -> Vec<String> {
+    steps.iter().filter(|step| step.chance).map(|step| step.name.clone()).collect()
 }
 
 impl RunResults {
@@ -84,10 +91,10 @@ impl RunResults {
             let mut spec = loaded.scenario.spec;
             apply_problem_defaults(&mut spec);
             let thresholds = thresholds(&spec, &record, &cells);
-            (spec.claims, spec.headline, thresholds)
+            (spec.claims, spec.headline, chance_steps(&spec.steps), thresholds)
         });
-        let (claims, headline, thresholds) = known;
-        Self { name: name.to_owned(), record, cells, claims, headline, thresholds }
+        let (claims, headline, chance_steps, thresholds) = known;
+        Self { name: name.to_owned(), record, cells, claims, headline, chance_steps, thresholds }
     }
 
     /// The values on the axis `name` of its matrix, in the order of the cells.

@@ -180,6 +180,8 @@ pub struct Step {
     /// The remedies that run the step; empty means all cells.
     pub arms: Vec<String>,
     pub start: Start,
+    /// Whether chance decides its times and failures.
+    pub chance: bool,
     pub verb: Verb,
 }
 
@@ -258,6 +260,10 @@ macro_rules! verbs {
             #[serde(default, skip_serializing_if = "Option::is_none")]
             #[schemars(with = "Span")]
             after: Option<Span>,
+            /// Says that chance decides the times and failures of this step, as a client's backoff can. A change since an
+            /// earlier run is then no regression, but lost data still is.
+            #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+            chance: bool,
             $(
                 $(#[$doc])*
                 #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -368,17 +374,17 @@ impl TryFrom<StepForm> for Step {
         let mut verbs = form.verbs();
         let (first, second) = (verbs.next(), verbs.next());
         drop(verbs);
-        let StepForm { name, systems, arms, .. } = form;
+        let StepForm { name, systems, arms, chance, .. } = form;
         match (first, second) {
-            (Some(verb), None) => Ok(Self { name, systems, arms, start, verb }),
+            (Some(verb), None) => Ok(Self { name, systems, arms, start, chance, verb }),
             _ => Err(format!("step {name:?} needs exactly one of {}", Verb::NAMES.join(", "))),
         }
     }
 }
 
 impl From<Step> for StepForm {
-    fn from(Step { name, systems, arms, start, verb }: Step) -> Self {
-        let mut form = Self { name, systems, arms, ..Self::default() };
+    fn from(Step { name, systems, arms, start, chance, verb }: Step) -> Self {
+        let mut form = Self { name, systems, arms, chance, ..Self::default() };
         if let Start::Parallel(after) = start {
             form.parallel = true;
             form.after = Some(after).filter(|after| !after.duration().is_zero());

@@ -6,8 +6,9 @@ use kab_scenario::measure::{assumed_better, is_arithmetic};
 use kab_scenario::model::Better;
 
 use super::control::{CPU_PER_REQUEST, Control, margin};
-use super::machine::{RunCell, Slowdown, cpu_slowdown, explanation, slowdowns};
+use super::machine::{MAX_FACTOR, RunCell, Slowdown, cpu_slowdown, explanation, slowdowns};
 use super::noise::{NumberKind, RUN_VARIATION, Share, changed, differ_by_factor, large_factor};
+use super::overload::is_overloaded;
 use super::{ComparedNumber, Gap, NotCompared, NumberChange, Trend, rounds};
 use crate::findings::results::RunResults;
 use crate::measure::measurements::{CellMeasurements, StepMeasurements};
@@ -29,6 +30,8 @@ const LOSSES: [(&str, &str); 6] = [
     ("delivery.duplicated", "duplicate notifications"),
     ("stored.missing", "missing objects"),
 ];
+/// The ends of the paths that count even in a step whose times and failures chance decides.
+const DAMAGE: [&str; 3] = [".lost", ".duplicated", ".missing"];
 /// Counts that are compared for each acknowledged request: they hardly depend on the machine.
 const REQUESTS: [(&str, &str); 2] = [
     ("server.etcdRequests.count", "requests to etcd per request"),
@@ -66,8 +69,9 @@ pub(super) struct Candidate<'a> {
     is_direction_assumed: bool,
     slowdowns: Vec<Slowdown>,
     control_ratio: Option<f64>,
-    /// Whether chance decides the number, as it decides the claim that it belongs to.
+    /// Whether chance decides the number, as it decides the claim or step that it belongs to.
     is_chance: bool,
+    is_cell_overloaded: bool,
 }
 
 impl Candidate<'_> {
@@ -94,6 +98,9 @@ impl Candidate<'_> {
             && self.path.rsplit('.').next() == Some("max")
             && (a - b).abs() < MIN_CHANGE_OF_MAXIMUM
         {
+            return None;
+        }
+        if self.overload_explains(a, b) {
             return None;
         }
         let large = self.large_factor(a, b);
@@ -149,6 +156,7 @@ impl Candidate<'_> {
             self.is_time_of_rounds() && rounds::medians_differ(&self.a, &self.b, all)
         };
         let gap = match has_changed {
+            true if self.overload_explains(a, b) => Gap::Overload,
             true if self.matches_cpu_speed(a, b) => Gap::CpuSpeed,
             true if self.better.is_none() => Gap::NoDirection,
             true if self.is_direction_assumed => Gap::AssumedDirection,
@@ -188,6 +196,12 @@ impl Candidate<'_> {
     /// A slower machine cannot change a throughput or a cost by more than it can lengthen a time.
     fn factor_of_reading(&self, a: f64, b: f64) -> Option<f64> {
         matches!(self.kind, NumberKind::Reading(_)).then(|| a.max(b) / a.min(b))
+    }
+
+    fn overload_explains(&self, a: f64, b: f64) -> bool {
+        self.is_cell_overloaded
+            && self.b.unit == Unit::Seconds
+            && !differ_by_factor(a, b, MAX_FACTOR)
     }
 
     fn matches_cpu_speed(&self, a: f64, b: f64) -> bool {
@@ -239,7 +253,8 @@ pub(super) fn select<'a>(a: &'a RunResults, b: &'a RunResults, all: &mut Selecti
         let same = a.cells.iter().find(|cell| cell.cell == of_b.cell);
         if let Some(of_a) = same.filter(|cell| a.is_valid(&cell.cell)) {
             let control = Control::of(&of_b.cell, a, b);
-            CellPair::new(b, (&a.record, of_a), (&b.record, of_b), control).select(all);
+            let pair = CellPair::new(b, (&a.record, of_a), (&b.record, of_b), control);
+            CellPair { is_overloaded: is_overloaded(a, of_a), ..pair }.select(all);
         }
     }
 }
@@ -266,6 +281,7 @@ struct CellPair<'a> {
     b: Side<'a>,
     slowdowns: Vec<Slowdown>,
     control: Option<Control<'a>>,
+    is_overloaded: bool,
 }
 
 struct Side<'a> {
@@ -325,7 +341,7 @@ impl<'a> CellPair<'a> {
         control: Option<Control<'a>>,
     ) -> Self {
         let slowdowns = slowdowns(a, b);
-        Self { run, a: Side::new(a.1), b: Side::new(b.1), slowdowns, control }
+        Self { run, a: Side::new(a.1), b: Side::new(b.1), slowdowns, control, is_overloaded: false }
     }
 
     fn select(&self, all: &mut Selection<'a>) {
@@ -432,10 +448,22 @@ impl<'a> CellPair<'a> {
             NumberKind::Reading(Some([in_a as f64, in_b as f64]))
         } else if let Some((a, b)) = self.a.share(path).zip(self.b.share(path)) {
             NumberKind::Share([a, b])
+        } else if has_stated_total && a.unit == Unit::Number {
+            // A count, even if arithmetic has computed it.
+            NumberKind::Reading(a.value.zip(b.value).map(Into::into))
         } else {
             NumberKind::Reading(counts.map(|(a, b)| [a as f64, b as f64]))
         };
         self.candidate(path.to_owned(), what, role == Role::Headline, (a, b), kind)
+    }
+
+    fn is_chance(&self, path: &str, is_headline: bool) -> bool {
+        let first_claim = self.run.claims.iter().find(|claim| !claim.control);
+        if is_headline && first_claim.is_some_and(|claim| claim.chance) {
+            return true;
+        }
+        let is_about_data = DAMAGE.iter().any(|end| path.ends_with(end));
+        !is_about_data && self.run.chance_steps.iter().any(|step| belongs_to_step(path, step))
     }
 
     fn candidate(
@@ -448,8 +476,7 @@ impl<'a> CellPair<'a> {
     ) -> Candidate<'a> {
         let (run, slowdowns) = (&self.run.name, self.slowdowns.clone());
         let control_ratio = self.control.as_ref().and_then(|control| control.ratio(&path));
-        let first_claim = self.run.claims.iter().find(|claim| !claim.control);
-        let is_chance = headline && first_claim.is_some_and(|claim| claim.chance);
+        let is_chance = self.is_chance(&path, headline);
         let stated = if headline {
             self.run.headline.as_ref().and_then(|headline| headline.better)
         } else {
@@ -475,6 +502,7 @@ impl<'a> CellPair<'a> {
             slowdowns,
             control_ratio,
             is_chance,
+            is_cell_overloaded: self.is_overloaded,
         }
     }
 

@@ -26,7 +26,7 @@ const MIN_PROCESSES: usize = 3;
 const MIN_CPU_SECONDS: f64 = 0.1;
 
 /// Any slowdown can make a time this many times longer, if requests then queue.
-const MAX_FACTOR: f64 = 10.0;
+pub(super) const MAX_FACTOR: f64 = 10.0;
 /// A severe one explains more: this many times the factor by which the disk became slower, or the free CPU time less.
 const QUEUEING_FACTOR: f64 = 3.0;
 /// Other work is taken to leave a run this share of the CPU time, so it explains a factor of 30 at most.

@@ -9,12 +9,14 @@
 //! | [`noise`] | when a number has changed |
 //! | `rounds`, `tally` | when a time or a verdict of repeated runs has changed |
 //! | `machine` | whether the machine explains a change |
+//! | `overload` | which cells were too much for the machine |
 
 mod candidates;
 mod control;
 mod limit;
 mod machine;
 pub mod noise;
+mod overload;
 mod rounds;
 mod tally;
 
@@ -110,6 +112,8 @@ pub enum Gap {
     RoundsVary,
     /// A time has changed by as much as the speed of the CPU.
     CpuSpeed,
+    /// The number has changed, in a matrix cell that saturated the CPU already in A.
+    Overload,
     /// The number has changed, but kab does not know which direction is better.
     NoDirection,
     /// The number has changed, and kab has guessed which direction is better.

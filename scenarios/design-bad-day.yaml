@@ -76,7 +76,9 @@ spec:
         select: /status/used/count~1orders.shop.example.com
         until: { status: 200, found: true, atMost: 6m }
     - { name: listen, subscribe: { count: 50, client: raw } }
+    # Races decide how many watchers list at once, and so the times of these loads. `design-size` has them without a restart.
     - name: write
+      chance: true
       load:
         rate: 95/s
         duration: 5m
@@ -87,8 +89,9 @@ spec:
         identities: 2
     - name: cancel
       parallel: true
+      chance: true
       load: { rate: 5/s, duration: 5m, mix: { delete: 1 }, keys: { of: cancelled, pick: sequential }, retries: 10, identities: 2 }
-    - { name: read, parallel: true, load: { rate: 20/s, duration: 5m, mix: { get: 1 }, keys: { of: open }, retries: 10, identities: 2 } }
+    - { name: read, parallel: true, chance: true, load: { rate: 20/s, duration: 5m, mix: { get: 1 }, keys: { of: open }, retries: 10, identities: 2 } }
     # As an administrator, because nodes do not share a priority level with the application, either.
     - name: renewed
       parallel: true

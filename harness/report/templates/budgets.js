@@ -6,7 +6,7 @@ const BUSY_WRITE_SHARE = 1 / 3;
 
 // The model leaves out reads, guards, the quota and the controller manager. A test holds these sentences to the published runs.
 const MEASURED_CORES = 'Expect more: where this model predicts up to 0.51 cores, the recommended design used 1.26 on an AMD EPYC, with reads, guards, a quota and the controller manager.';
-const MEASURED_RECOVERY = 'Under a high load, it can take longer: where this model predicts up to 63 s, the recommended design needed 57 s, but 89 s on another machine.';
+const MEASURED_RECOVERY = 'Under a high load, it can take longer: where this model predicts up to 63 s, the recommended design needed 42 s, but 89 s on another machine.';
 
 // Today's objects may be those of a busy week, so a short retention does not lower their number.
 function plannedObjects({ objects, growth, retention }) {

@@ -573,7 +573,7 @@ needs:
       brief: One tenant's LISTs slowed down another in every run. With a priority level, its p99 stayed within 1 s; without one, and on PostgreSQL, runs disagree.
       says: >-
         But outside the design, the two slowest of 160 requests decide the p99. Without the remedy, Kubernetes missed the
-        objective in one run and met it in another, on kind, where PostgreSQL missed it. The finding is about the
+        objective. In a run on kind with a shorter flood, it met the objective, and PostgreSQL missed it. The finding is about the
         median, which rose in every run, and its class about the mean.
     plain: { cell: hardened, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
     yes: Beside a flood of LISTs, another tenant's requests took {plain:crowded.response.p99} (p99).

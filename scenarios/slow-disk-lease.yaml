@@ -87,12 +87,14 @@ spec:
         until: { status: 200, found: true, atMost: 1m }
 
     # These end after a number of updates, because many cores would otherwise fill the disk.
+    # The four groups race each other, so the numbers of a single group vary.
     - name: fast
       arms: [problem]
+      chance: true
       load: &writers { resource: configMap, mix: { patch: 1 }, keys: { of: fill, pick: sequential }, payload: { size: 500kB }, deadline: 60s, arrivals: { closed: { clients: 40, until: { operations: 160 } } } }
-    - { name: fast2, arms: [problem], parallel: true, after: 1s, load: { <<: *writers, keys: { of: fill2, pick: sequential } } }
-    - { name: fast3, arms: [problem], parallel: true, after: 2s, load: { <<: *writers, keys: { of: fill3, pick: sequential } } }
-    - { name: fast4, arms: [problem], parallel: true, after: 3s, load: { <<: *writers, keys: { of: fill4, pick: sequential } } }
+    - { name: fast2, arms: [problem], parallel: true, chance: true, after: 1s, load: { <<: *writers, keys: { of: fill2, pick: sequential } } }
+    - { name: fast3, arms: [problem], parallel: true, chance: true, after: 2s, load: { <<: *writers, keys: { of: fill3, pick: sequential } } }
+    - { name: fast4, arms: [problem], parallel: true, chance: true, after: 3s, load: { <<: *writers, keys: { of: fill4, pick: sequential } } }
     - { name: afterFast, arms: [problem], request: &renewal { <<: *holder, select: /spec/renewTime } }
     - { name: renewedFast, arms: [problem], request: { <<: *renewal, until: { status: 200, otherThan: "{afterFast}", atMost: 10s } } }
     - { name: holderFast, arms: [problem], request: *holder }
@@ -113,10 +115,11 @@ spec:
     - { name: holderSome, arms: [problem], request: *holder }
 
     - name: many
+      chance: true
       load: &longer { <<: *writers, arrivals: { closed: { clients: 40, until: 40s } } }
-    - { name: many2, parallel: true, after: 1s, load: { <<: *longer, keys: { of: fill2, pick: sequential } } }
-    - { name: many3, parallel: true, after: 2s, load: { <<: *longer, keys: { of: fill3, pick: sequential } } }
-    - { name: many4, parallel: true, after: 3s, load: { <<: *longer, keys: { of: fill4, pick: sequential } } }
+    - { name: many2, parallel: true, chance: true, after: 1s, load: { <<: *longer, keys: { of: fill2, pick: sequential } } }
+    - { name: many3, parallel: true, chance: true, after: 2s, load: { <<: *longer, keys: { of: fill3, pick: sequential } } }
+    - { name: many4, parallel: true, chance: true, after: 3s, load: { <<: *longer, keys: { of: fill4, pick: sequential } } }
     - name: probe
       parallel: true
       request:

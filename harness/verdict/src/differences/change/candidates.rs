@@ -316,7 +316,7 @@ impl<'a> Side<'a> {
     }
 }
 
-fn is_closed_loop(step: &StepMeasurements) -> bool {
+pub(super) fn is_closed_loop(step: &StepMeasurements) -> bool {
     step.rate.as_ref().is_some_and(|rate| rate.closed)
 }
 

@@ -5,6 +5,7 @@ use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::CellRecord;
 use kab_scenario::model::remedy_of;
 
+use super::candidates::is_closed_loop;
 use crate::claims::saturation::MAX_BUSY_SHARE;
 use crate::findings::results::RunResults;
 use crate::measure::measurements::CellMeasurements;
@@ -23,9 +24,8 @@ pub(super) fn is_overloaded(run: &RunResults, cell: &CellMeasurements) -> bool {
             && busy_share(other).is_some_and(|share| share <= MAX_BUSY_SHARE)
     };
     // These are meant to saturate the machine, and build no queue.
-    let adapts_its_rate = cell.steps.iter().any(|step| {
-        step.verb == StepVerb::Search || step.rate.as_ref().is_some_and(|rate| rate.closed)
-    });
+    let adapts_its_rate =
+        cell.steps.iter().any(|step| step.verb == StepVerb::Search || is_closed_loop(step));
     !adapts_its_rate
         && busy_share(own).is_some_and(|share| share > MAX_BUSY_SHARE)
         && run.record.cells.iter().any(is_lighter)

@@ -238,6 +238,15 @@ fn a_cell_that_was_overloaded_before_may_vary_if_a_lighter_one_is_compared() {
 }
 
 #[test]
+fn a_cell_that_was_resumed_on_a_larger_machine_was_not_overloaded() {
+    let mut before = light_and_heavy(40_000, 0.9);
+    let cores = before.record.conditions.host.cores;
+    before.record.cells[1].pressure.as_mut().unwrap().cores = Some(4 * cores);
+    let found = changes(&[before], &[light_and_heavy(200_000, 0.95)]).unwrap();
+    assert!(found.regression, "{found:#?}");
+}
+
+#[test]
 fn another_cpu_model_neither_excuses_nor_fakes_a_slowdown() {
     let reference = [beside_postgresql("a", [200_000, 200_000])];
     for (model, delays, is_regression) in [

@@ -15,8 +15,11 @@ pub(super) fn is_overloaded(run: &RunResults, cell: &CellMeasurements) -> bool {
     let Some(own) = run.record.cells.iter().find(|record| record.id == cell.cell) else {
         return false;
     };
-    let cores = f64::from(run.record.conditions.host.cores);
-    let busy_share = |record: &CellRecord| Some(record.pressure.as_ref()?.busy_cores / cores);
+    let busy_share = |record: &CellRecord| {
+        let pressure = record.pressure.as_ref()?;
+        let cores = pressure.cores.unwrap_or(run.record.conditions.host.cores);
+        Some(pressure.busy_cores / f64::from(cores))
+    };
     let is_lighter = |other: &CellRecord| {
         other.system == own.system
             && remedy_of(&other.axes) == remedy_of(&own.axes)

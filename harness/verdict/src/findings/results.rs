@@ -25,7 +25,7 @@ pub struct RunResults {
     pub claims: Vec<Claim>,
     /// Defines the scenario's most important number.
     pub headline: Option<Headline>,
-    /// The names of the steps whose times and failures chance decides.
+    /// The names of the steps whose times, costs and failures chance decides.
     pub chance_steps: Vec<String>,
     /// The highest values that work, where kab searched them.
     pub thresholds: Vec<Threshold>,

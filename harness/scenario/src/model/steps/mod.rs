@@ -180,7 +180,7 @@ pub struct Step {
     /// The remedies that run the step; empty means all cells.
     pub arms: Vec<String>,
     pub start: Start,
-    /// Whether chance decides its times and failures.
+    /// Whether chance decides its times, costs and failures.
     pub chance: bool,
     pub verb: Verb,
 }
@@ -260,8 +260,8 @@ macro_rules! verbs {
             #[serde(default, skip_serializing_if = "Option::is_none")]
             #[schemars(with = "Span")]
             after: Option<Span>,
-            /// Says that chance decides the times and failures of this step, as a client's backoff can. A change since an
-            /// earlier run is then no regression, but lost data still is.
+            /// Says that chance decides the times, costs and failures of this step, as a client's backoff can. A change
+            /// since an earlier run is then no regression, but lost data still is.
             #[serde(default, skip_serializing_if = "std::ops::Not::not")]
             chance: bool,
             $(

@@ -30,7 +30,7 @@ const LOSSES: [(&str, &str); 6] = [
     ("delivery.duplicated", "duplicate notifications"),
     ("stored.missing", "missing objects"),
 ];
-/// The ends of the paths that count even in a step whose times and failures chance decides.
+/// The ends of the paths that count even in a step with `chance: true`.
 const DAMAGE: [&str; 3] = [".lost", ".duplicated", ".missing"];
 /// Counts that are compared for each acknowledged request: they hardly depend on the machine.
 const REQUESTS: [(&str, &str); 2] = [

@@ -3,7 +3,7 @@
 # A section or a block appears only if the runs pass the tests in its `if`, and those that its placeholders name. Otherwise the
 # page says `unsupported`, and a section keeps only its `topic` and its pictures. Tests are as in needs.yaml.
 # {TEST} is the headline number of the test's cell, {TEST:PATH} a measurement, and {TEST/TEST:PATH} their ratio.
-# {cores}, {version}, {postgresVersion} and {dates} are the CPU cores, the versions and the days of the runs.
+# {cores}, {cpus}, {version}, {postgresVersion} and {dates} are the CPU cores and models, the versions and the days of the runs.
 # harness/cli/tests/slow/quoted.yaml holds the setups that the sentences quote to their scenarios.
 # A link to a file that does not exist becomes plain text.
 
@@ -67,7 +67,8 @@ sections:
       - text: >-
           Kubernetes itself [advises against this](https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/):
           “Avoid using a Custom Resource as data storage for application, end user, or monitoring data.” This article shows why, and when you can do it anyway.
-          Our tests ran Kubernetes {version} on one machine with {cores} CPU cores. If you already know your numbers, go to [the calculator](#case).
+          Each test ran Kubernetes {version} on one machine with {cores} CPU cores ({cpus}). Rates and times depend on that CPU, so each report names its own.
+          If you already know your numbers, go to [the calculator](#case).
       - show: contents
 
   - id: gain

@@ -59,6 +59,7 @@ impl<'a> Figures<'a> {
     fn value(&self, placeholder: &str) -> Option<String> {
         match placeholder {
             "cores" => return self.cores(),
+            "cpus" => return self.cpus(),
             "version" => return self.kubernetes_versions(),
             "dates" => return self.dates(),
             "postgresVersion" => {
@@ -86,6 +87,12 @@ impl<'a> Figures<'a> {
         let fewest = cores().min()?;
         let most = cores().max()?;
         Some(if fewest == most { most.to_string() } else { format!("{fewest} to {most}") })
+    }
+
+    fn cpus(&self) -> Option<String> {
+        let models: BTreeSet<String> =
+            self.runs.iter().map(|run| labels::cpu(&run.record.conditions.host.cpu)).collect();
+        (!models.is_empty()).then(|| Vec::from_iter(models).join(" or "))
     }
 
     fn dates(&self) -> Option<String> {

@@ -47,6 +47,13 @@ fn the_figures_are_those_of_the_runs_and_no_link_leaves_a_folder_outside_the_rep
 }
 
 #[test]
+fn the_cpu_of_each_run_is_named() {
+    for page in pages(|run| "Zen(R) 9".clone_into(&mut run.record.conditions.host.cpu)) {
+        assert!(page.contains(" or Zen 9). Rates and times depend on that CPU"));
+    }
+}
+
+#[test]
 fn the_answer_has_paragraphs_and_each_panel_of_a_picture_names_its_number() {
     let [markdown, html]: [String; 2] = pages(|_| ()).try_into().unwrap();
     assert!(markdown.contains("30 watchers.\n\nUse a database"));

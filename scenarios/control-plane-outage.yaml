@@ -20,7 +20,7 @@ spec:
       url: https://github.com/Azure/AKS/issues/2150
   mitigation: >-
     Use a replicated control plane (not tested here), and let the gateway serve stale reads. If users must write during its outages, use a
-    database. `docs/systems.md` compares what providers promise for both.
+    database. `reports/design.md` compares what providers promise for both.
   impact: outage
   affects: { when: users must be served while the control plane is down or overloaded }
   headline:

@@ -72,6 +72,17 @@ fn size_after<'a>(words: &str, text: &'a str) -> Option<&'a str> {
     Some(&rest[..end])
 }
 
+/// Returns true if the text of the recovery says that a LIST can take longer than the rules allow.
+fn has_slow_lists(recovery: &str) -> bool {
+    let Some((_, rest)) = recovery.split_once("Each LIST then takes ") else { return false };
+    let longest = rest.split(';').next().unwrap().rsplit(" to ").next().unwrap();
+    match longest.strip_suffix(" s") {
+        Some(seconds) => seconds.parse::<f64>().unwrap() > RULES.list_seconds,
+        // Minutes or more.
+        None => true,
+    }
+}
+
 #[needs(chromium, variants)]
 #[test]
 fn more_load_or_less_memory_never_gives_a_milder_answer() {
@@ -102,12 +113,19 @@ fn more_load_or_less_memory_never_gives_a_milder_answer() {
 fn the_figure_of_a_remedy_is_what_the_form_finds_with_that_remedy() {
     type Check = Box<dyn Fn(&Answer) -> bool>;
     let storm_fits = |answer: &Answer| {
-        !["would kill", "leave more room", "tick its box"]
-            .iter()
-            .any(|words| answer.budgets[2].contains(words))
+        let says = |words: &str| answer.budgets[2].contains(words);
+        // The form also advises the priority level against slow LISTs, which no memory prevents.
+        let needs_level_for_memory = says("tick its box") && !has_slow_lists(&answer.budgets[2]);
+        !says("would kill") && !says("leave more room") && !needs_level_for_memory
     };
     let mut cases = inputs(300);
     cases.iter_mut().step_by(3).for_each(|input| input["memory"] = "".into());
+    // Its storm fits into the advised memory, but its LISTs time out without the priority level.
+    cases.push(json!({
+        "objects": 2123, "size": 42, "fields": 1260, "structure": "420-4-54", "writes": 72, "subscribers": 221,
+        "growth": 0, "retention": 46, "memory": "", "quota": 0.0625, "selected": "100 %", "versions": 1,
+        "managed": false, "shared": true, "queued": false, "streamed": false, "cores": 2,
+    }));
     let mut remedied: Vec<(&str, Value, Check)> = Vec::new();
     for (input, answer) in cases.iter().zip(answers(&cases).0) {
         let queued = with(input, "queued", true);

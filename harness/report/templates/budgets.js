@@ -122,7 +122,7 @@ function memoryBudget(ends, input) {
 // Streamed lists can fall back to LISTs, so this counts for them, too.
 const withLists = (estimate, queued) => estimate.restartWith({ queued, streamed: false }).memory;
 
-// The memory with which the budgets for memory and for the recovery fit.
+// The memory that is enough between restarts and in a recovery. The recovery can still be too slow.
 function neededMemory(estimate, queued) {
   const peak = Math.max(estimate.resident, estimate.restartWith({ queued }).memory);
   return Math.max(enoughMemory(peak), roundedUp(withLists(estimate, queued)));
@@ -159,7 +159,10 @@ function recoveryBudget(ends, input) {
   const isSafe = (queued) => peak(high, queued) <= safe && listTime(high, queued) <= RULES.listSeconds;
   const levelSuffices = !input.queued && !isSafe(false) && isSafe(true);
   const isPrecaution = peak(low, false) <= RULES.precautionShare * input.memory && listTime(low, false) <= RULES.precautionShare * RULES.listTimeout;
-  const isRemedy = levelSuffices && isPrecaution, queued = input.queued || isRemedy;
+  const fallbackKills = (end, queued) => input.streamed && withLists(end, queued) > input.memory;
+  const isTested = (end) => input.subscribers <= RULES.streamedWatchers && withLists(end, false) <= RULES.streamedListsPerMemory * input.memory;
+  const fallbackIsRisk = (end, queued) => fallbackKills(end, queued) && !isTested(end);
+  const isRemedy = levelSuffices && isPrecaution && !fallbackIsRisk(high, false), queued = input.queued || isRemedy;
   const install = 'Install the priority level of the recommended design, and tick its box under “More inputs”.';
   const shown = restartFigures(ends, queued);
   const need = shown(size, 'memory'), needs = `the API server needs ${need} of ${size(input.memory)} after a crash`;
@@ -175,9 +178,7 @@ function recoveryBudget(ends, input) {
     const eachList = `each LIST takes ${shown(inSeconds, 'listSeconds')} after a crash`;
     const forLists = levelSuffices ? install : 'Use streamed lists, which have no timeout, or let each watcher select only its share of the objects.';
     if (listSeconds > RULES.listTimeout) return { kind: 'over', because: `${eachList}, and the API server ends it after ${RULES.listTimeout} s`, advice: forLists, run };
-    const isTested = input.subscribers <= RULES.streamedWatchers && withLists(end, false) <= RULES.streamedListsPerMemory * input.memory;
-    const fallbackKills = input.streamed && withLists(end, queued) > input.memory;
-    if (fallbackKills && !isTested) {
+    if (fallbackIsRisk(end, queued)) {
       const because = 'clients that have just connected can fall back to a LIST, and these LISTs would kill the API server';
       return { kind: 'unknown', because, advice: queued ? 'Give the API server more memory, or test it.' : install, run };
     }
@@ -190,7 +191,7 @@ function recoveryBudget(ends, input) {
     if (listSeconds > RULES.listSeconds) return { kind: 'unknown', because: `${eachList}, which is more than half of the API server's timeout`, advice: forLists, run };
     if (memory > safe) return { ...tooClose(needs), ...(levelSuffices && { advice: install }), run };
     if (isRemedy) return { kind: 'remedy', advice: 'You need the priority level of the recommended design, and the bar assumes it.', run };
-    if (fallbackKills) return { kind: 'yes', advice: 'Consider the priority level and more memory, because clients can fall back to LISTs, which would not fit. They did not in a run with a similar load.', run };
+    if (fallbackKills(end, queued)) return { kind: 'yes', advice: 'Consider the priority level and more memory, because clients can fall back to LISTs, which would not fit. They did not in a run with a similar load.', run };
     return FITS;
   };
   // The times are scaled so that their limits lie on the mark of the memory.

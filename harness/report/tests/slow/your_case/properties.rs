@@ -97,7 +97,14 @@ fn more_load_or_less_memory_never_gives_a_milder_answer() {
         ];
         [&[input][..], &more, &less, &others].concat()
     };
-    let groups = Vec::from_iter(inputs(60).into_iter().map(variants));
+    let mut cases = inputs(60);
+    // With more versions, its streamed lists need the priority level, which must not hide the risk of their fallback.
+    cases.push(json!({
+        "objects": 815, "size": 2, "fields": 60, "structure": "20-4-54", "writes": 10, "subscribers": 217,
+        "growth": 50, "retention": 24, "memory": 1, "quota": 0.75, "selected": "50 %", "versions": 2,
+        "managed": true, "shared": false, "queued": false, "streamed": true, "cores": 1,
+    }));
+    let groups = Vec::from_iter(cases.into_iter().map(variants));
     let (found, _) = answers(&groups.concat());
     for (inputs, found) in groups.iter().zip(found.chunks(groups[0].len())) {
         for (input, answer) in inputs.iter().zip(found) {

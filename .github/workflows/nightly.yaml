@@ -232,12 +232,15 @@ jobs:
   tests:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix: { half: [tests, searches] }
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with: { go-version: "1.26", cache: false }
-      - run: sudo --preserve-env=PATH,HOME,CI,GITHUB_ACTIONS bash .ci/run nightly
+      - run: sudo --preserve-env=PATH,HOME,CI,GITHUB_ACTIONS bash .ci/run nightly ${{ matrix.half }}
         timeout-minutes: 230
       - if: failure()
         env: { GH_TOKEN: "${{ github.token }}" }
-        run: nightly/comment.sh tests
+        run: nightly/comment.sh ${{ matrix.half }}

@@ -42,8 +42,10 @@ impl<'a> Terminal<'a> {
     /// Returns stdout and stderr together, as an error if the command fails.
     pub fn run(&self, command: &str) -> Result<String, String> {
         let name = self.name;
+        // The command may change the folder, and the variables must not end up there.
+        let save = format!("cd $sandbox; export -p > {name}.env");
         let script =
-            format!("exec 2>&1; . ./{name}.env; trap 'export -p > {name}.env' EXIT\n{command}");
+            format!("exec 2>&1; sandbox=$PWD; . ./{name}.env; trap '{save}' EXIT\n{command}");
         let mut bash = Command::new("bash");
         bash.args(["-eo", "pipefail", "-c", &script]).current_dir(self.sandbox.path());
         let output = bash.stdin(Stdio::null()).output().unwrap();

@@ -87,6 +87,10 @@ impl Text {
                 }
             }
         }
+        // A very short text can be blank, which the rules of a Todo forbid.
+        if out[begin..].iter().all(|byte| *byte == b' ') {
+            out[begin..].fill(b'-');
+        }
     }
 }
 
@@ -140,6 +144,17 @@ mod tests {
         assert!(WORDS.iter().all(|word| !word.is_empty() && word.bytes().all(|b| plain(&b))));
         let distinct: std::collections::HashSet<_> = WORDS.iter().collect();
         assert_eq!(distinct.len(), WORDS.len());
+    }
+
+    #[test]
+    fn the_shortest_text_is_never_blank() {
+        for kind in [Text::Random, Text::Words, Text::Pooled(Pool::new([9; 32]))] {
+            let (mut random, mut out) = (ChaCha12Rng::from_seed([3; 32]), Vec::new());
+            for _ in 0..1000 {
+                kind.append(&mut random, 1, &mut out);
+            }
+            assert!(out.len() == 1000 && !out.contains(&b' '));
+        }
     }
 
     #[test]

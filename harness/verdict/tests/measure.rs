@@ -159,6 +159,20 @@ fn each_subscriber_expects_its_own_notification() {
 }
 
 #[test]
+fn what_a_later_subscriber_finds_is_replayed_and_changes_no_count_of_the_step() {
+    let mut run = Synthetic::flawless(100);
+    let mut later = run.step_mut("listen").clone();
+    later.name = "later".into();
+    run.record.cells[0].steps.insert(2, later);
+    run.deliver(op(0), 1, Some("1000"), at(500_000_000));
+    let step = written(&run);
+    let delivery = step.delivery.unwrap();
+    assert_eq!((delivery.expected, delivery.delivered, delivery.unknown), (100, 100, 0));
+    assert_eq!(step.coverage.unwrap().delivery, Some(1.0));
+    assert_eq!(measured(&run).join.replayed, 1);
+}
+
+#[test]
 fn an_acknowledged_write_that_the_store_lacks_is_missing() {
     let mut run = Synthetic::flawless(200);
     run.store.as_mut().unwrap().remove(5);

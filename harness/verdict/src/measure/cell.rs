@@ -217,6 +217,8 @@ fn measure_step(
         let (delivery, lags) = delivery::delivery(in_order(), subscribers).unzip();
         let distributions = Distributions { response: responses, service: services, lag: lags };
         let condition = condition_before(cell, name);
+        let started = cell.steps.iter().filter_map(subscribers_of).sum();
+        let unknown = delivery::unknown(traces.clone(), started);
         StepMeasurements {
             name: name.to_owned(),
             verb: step.map(|step| step.verb.clone()).unwrap_or_default(),
@@ -232,7 +234,7 @@ fn measure_step(
             service,
             kinds: kinds::kinds(in_order()),
             lateness: outcome::send_delay(traces.clone()),
-            delivery: delivery.map(|counts| delivery::Delivery { condition, ..counts }),
+            delivery: delivery.map(|counts| delivery::Delivery { unknown, condition, ..counts }),
             coverage: delivery::coverage(
                 traces.clone(),
                 subscribers,
@@ -249,12 +251,15 @@ fn measure_step(
     })
 }
 
-/// Counts the notifications of writes that were made before the first subscription.
+/// Counts the notifications of writes that were made before their subscriber started.
 fn replayed(cell: &CellRecord, joined: &Joined) -> u64 {
-    let unsubscribed: Vec<bool> =
-        joined.steps.iter().map(|name| subscribers_before(cell, name) == 0).collect();
-    let early = |trace: &&Trace| unsubscribed.get(usize::from(trace.step)) == Some(&true);
-    joined.traces.iter().filter(early).map(|trace| trace.receipts.len() as u64).sum()
+    let started: Vec<u32> =
+        joined.steps.iter().map(|name| subscribers_before(cell, name)).collect();
+    let by_later_subscribers = |trace: &Trace| {
+        let Some(started) = started.get(usize::from(trace.step)) else { return 0 };
+        trace.receipts.iter().filter(|receipt| receipt.subscriber >= *started).count() as u64
+    };
+    joined.traces.iter().map(by_later_subscribers).sum()
 }
 
 /// Measures the probe `name` of a running search. Operations scheduled before `counted_from` are

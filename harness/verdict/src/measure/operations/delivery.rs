@@ -106,18 +106,18 @@ pub(crate) fn tally<'a>(
     let mut lags = Vec::new();
     let mut notified = Vec::new();
     for trace in traces.filter(|trace| trace.kind.has_payload()) {
+        // A subscriber that starts later gets the objects that exist, and these do not count here.
+        let receipts = trace.receipts.iter().filter(|receipt| receipt.subscriber < subscribers);
         if trace.outcome != Outcome::Ok {
-            tally.unacknowledged += trace.receipts.len() as u64;
+            tally.unacknowledged += receipts.count() as u64;
             continue;
         }
         tally.acknowledged += 1;
         // Receipts are in order of arrival: a subscriber's first gives the latency, the others are
         // duplicates.
         notified.clear();
-        for receipt in &trace.receipts {
-            if receipt.subscriber >= subscribers {
-                tally.unknown += 1;
-            } else if notified.contains(&receipt.subscriber) {
+        for receipt in receipts {
+            if notified.contains(&receipt.subscriber) {
                 tally.duplicated += 1;
             } else {
                 notified.push(receipt.subscriber);
@@ -132,6 +132,12 @@ pub(crate) fn tally<'a>(
     tally.expected = tally.acknowledged * tally.subscribers;
     tally.lost = tally.expected.saturating_sub(tally.delivered);
     (tally, lags)
+}
+
+/// Counts the notifications of acknowledged writes at other subscribers than the `started` ones of the cell.
+pub(crate) fn unknown<'a>(traces: impl Iterator<Item = &'a Trace>, started: u32) -> u64 {
+    let receipts = traces.filter(acknowledged).flat_map(|trace| &trace.receipts);
+    receipts.filter(|receipt| receipt.subscriber >= started).count() as u64
 }
 
 /// Returns the share of writes with each kind of span, or `None` if no write was acknowledged.
@@ -152,7 +158,7 @@ pub(crate) fn coverage<'a>(
         let request = (tally(trace.gateway.is_some(), &mut gateway) || bypasses_gateway)
             & (tally(trace.webhook.is_some(), &mut webhook) || !has_webhook);
         let notice = tally(trace.seen.is_some(), &mut informer)
-            & tally(subscribers_notified(trace) == subscribers, &mut delivery);
+            & tally(subscribers_notified(trace, subscribers) == subscribers, &mut delivery);
         complete += u64::from(request && (notice || !has_subscribers));
     }
     let share = |count: u64| count as f64 / n as f64;
@@ -165,13 +171,14 @@ pub(crate) fn coverage<'a>(
     })
 }
 
-/// Counts the distinct subscribers that received the notification of `trace`.
-fn subscribers_notified(trace: &Trace) -> u32 {
+/// Counts how many of the first `subscribers` received the notification of `trace`.
+fn subscribers_notified(trace: &Trace, subscribers: u32) -> u32 {
+    let notified = trace.receipts.iter().map(|r| r.subscriber).filter(|index| *index < subscribers);
     if trace.receipts.len() < 2 {
-        return u32::from(!trace.receipts.is_empty());
+        return u32::from(notified.count() > 0);
     }
-    let mut subscribers: Vec<u32> = trace.receipts.iter().map(|r| r.subscriber).collect();
-    subscribers.sort_unstable();
-    subscribers.dedup();
-    u32::try_from(subscribers.len()).unwrap_or(u32::MAX)
+    let mut notified: Vec<u32> = notified.collect();
+    notified.sort_unstable();
+    notified.dedup();
+    u32::try_from(notified.len()).unwrap_or(u32::MAX)
 }

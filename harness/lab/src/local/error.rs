@@ -59,7 +59,7 @@ pub enum LabError {
     Pki(#[from] PkiError),
     #[error(transparent)]
     Process(#[from] ProcessError),
-    #[error("cannot get the version of a component: {0}")]
+    #[error("a request to the control plane failed: {0}")]
     Client(#[from] ClientError),
     #[error("{action} {} failed: {source}", path.display())]
     Io { action: &'static str, path: PathBuf, source: io::Error },

@@ -307,3 +307,35 @@ fn an_unreachable_cluster_can_be_forgotten_and_does_not_block_cleanup() {
     assert_eq!(sandbox.lab_files(), Vec::<PathBuf>::new());
     assert_eq!(sandbox.output(&["clean", "--forget", &lab]).status.code(), Some(2));
 }
+
+#[test]
+fn copies_with_the_same_numbers_get_the_same_advice_as_on_local() {
+    let sandbox = Sandbox::new();
+    let cluster = Cluster::start(&sandbox, None);
+    cluster.create_default_account();
+    let scenario = "
+apiVersion: kab.dev/v1alpha1
+kind: Scenario
+metadata: { name: twice, summary: Copies twice }
+spec:
+  question: Does the error say what to do?
+  systems: [naive]
+  steps:
+    - { name: model, apply: { manifests: [{ apiVersion: v1, kind: ConfigMap, metadata: { name: note-0 } }] } }
+    - { name: first, copy: &copy { of: '/api/v1/namespaces/{namespace}/configmaps/note-0', count: 3 } }
+    - { name: second, copy: *copy }
+  claims:
+    - { id: copied, statement: It copies., confirmed: second.copied == 3, refuted: second.copied != 3 }
+";
+    let file = sandbox.path().join("twice.yaml");
+    std::fs::write(&file, scenario).unwrap();
+    for provider in [&["local"][..], &["existing", "--context", "kab", "--allow-disruptive", "kab"]]
+    {
+        let mut kab = sandbox.kab(&[&["run", "--provider"], provider].concat());
+        kab.arg(&file).arg("--out").arg(sandbox.path().join(provider[0]));
+        let output = kab.env("KUBECONFIG", cluster.local.kubeconfig()).output().unwrap();
+        let error = assert_exit(&output, 3);
+        assert!(error.contains("step \"second\": a copy of"), "{error}");
+        assert!(error.contains("note-0 exists already; set `from`"), "{error}");
+    }
+}

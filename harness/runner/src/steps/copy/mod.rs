@@ -13,7 +13,7 @@ use kab_cluster::client::connect;
 use kab_evidence::clock::Mono;
 use kab_evidence::results::CopyResults;
 use kab_lab::etcd::Etcd;
-use kab_lab::local::LabError;
+use kab_lab::local::{ClientError, LabError};
 use kab_scenario::model::{Copies, fill_placeholders};
 use kube::Client;
 use serde_json::{Value, json};
@@ -47,6 +47,10 @@ pub enum CopyError {
              {last}"
     )]
     TooFewDigits { name: String, digits: usize, last: u32 },
+    #[error(
+        "a copy of {path} exists already; set `from` to a number after those of the earlier copies"
+    )]
+    Exists { path: String },
     #[error("cannot create copy {name}: {why}")]
     Rejected { name: String, why: String },
     #[error("timed out after {} s waiting until the API server shows the copy {path}", TIMEOUT.as_secs())]
@@ -80,15 +84,21 @@ pub async fn run(
             let mut bytes = 0;
             let copies = (step.from..=last).map(|number| original.copy(&names, uid, number));
             let counted = copies.inspect(|(_, value)| bytes += value.len());
+            let explained = |error| match error {
+                ClientError::Response { status, .. } if status == 409 => {
+                    StepError::from(CopyError::Exists { path: path.clone() })
+                }
+                error => LabError::from(error).into(),
+            };
             if text("/kind") == Some("CustomResourceDefinition") {
                 // The copies of one transaction share a revision. If the API server's own watch of
                 // CRDs ends among them, it resumes after that revision, and never serves the
                 // others.
                 for copy in counted {
-                    etcd.store_values(std::iter::once(copy)).await.map_err(LabError::from)?;
+                    etcd.store_values(std::iter::once(copy)).await.map_err(explained)?;
                 }
             } else {
-                etcd.store_values(counted).await.map_err(LabError::from)?;
+                etcd.store_values(counted).await.map_err(explained)?;
             }
             bytes
         }

@@ -36,6 +36,10 @@ pub(super) async fn create(
             let response = send(client, &request, TIMEOUT).await?;
             match response.status {
                 Some(201) => Ok(request.body.len()),
+                // Status 409 can also be a conflict in the update of a quota.
+                Some(409) if String::from_utf8_lossy(&response.body).contains("AlreadyExists") => {
+                    Err(CopyError::Exists { path: path.to_owned() }.into())
+                }
                 _ => Err(CopyError::Rejected { name: names.number(number), why: response.excerpt }
                     .into()),
             }

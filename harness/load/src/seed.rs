@@ -35,7 +35,8 @@ pub enum SeedError {
     Load(#[from] LoadError),
     #[error(
         "cannot create object {key} at {address}: {class}{detail}; {created} objects were created \
-         before. Check the logs of the gateway and the API server"
+         before. Check the logs of the gateway and the API server. To write during a fault, use `load`, because \
+         `seed` must create each object"
     )]
     Refused { key: String, address: String, class: String, detail: String, created: u64 },
 }

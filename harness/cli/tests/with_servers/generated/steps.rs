@@ -271,12 +271,14 @@ fn any_step(objects: Objects) -> impl Strategy<Value = (&'static str, Value)> {
     ]
 }
 
-/// Lets a load or a check refer to one of the `earlier` steps.
+/// Lets a load or a check refer to one of the `earlier` steps, and gives copies numbers that those have not used.
 fn link(step: &mut Step, earlier: &[Step], choice: Index) {
     let options = &mut step.options;
     if step.verb == "check" {
         let creates = |step: &&Step| step.verb == "seed" || step.options["mix"]["create"] == 1;
         options["stored"] = json!(choice.get(&Vec::from_iter(earlier.iter().filter(creates))).name);
+    } else if step.verb == "copy" {
+        options["from"] = json!(10 * earlier.len());
     } else if step.verb == "load" {
         let seed = *choice.get(&Vec::from_iter(earlier.iter().filter(|step| step.verb == "seed")));
         options["keys"]["of"] = json!(seed.name);
@@ -291,6 +293,12 @@ fn link(step: &mut Step, earlier: &[Step], choice: Index) {
             options.as_object_mut().unwrap().remove("keys");
         }
     }
+}
+
+/// Returns false for a fault beside a step such as `seed`, which rightly fails if its requests do.
+fn can_run_together(steps: &[Step]) -> bool {
+    let bears_fault = |step: &Step| ["fault", "load", "subscribe"].contains(&step.verb);
+    steps.iter().all(bears_fault) || steps.iter().all(|step| step.verb != "fault")
 }
 
 pub fn any_case() -> impl Strategy<Value = Case> {
@@ -308,6 +316,10 @@ pub fn any_case() -> impl Strategy<Value = Case> {
                     Step { name: format!("{verb}{}", steps.len()), verb, options, is_parallel };
                 link(&mut step, &steps, choice);
                 steps.push(step);
+                let first_of_group = steps.iter().rposition(|step| !step.is_parallel).unwrap();
+                if !can_run_together(&steps[first_of_group..]) {
+                    steps.last_mut().unwrap().is_parallel = false;
+                }
             }
             Case::new(objects, steps)
         })

@@ -108,7 +108,7 @@ impl<P: Program> Search<'_, P> {
             Some(Err(error)) => Some(Box::new(error)),
             None => None,
         };
-        let go = "install Go 1.26 or later (https://go.dev/dl) and run the command again";
+        let go = "install Go 1.27 or later (https://go.dev/dl) and run the command again";
         let go = build.as_ref().map(|_| go.to_owned());
         let site = self.release.as_ref().map(|file| file.site);
         let mirror =

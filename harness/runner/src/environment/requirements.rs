@@ -159,7 +159,7 @@ impl Machine {
             let text = format!("needs Go only if kab cannot download {}", names(true)?);
             return Some(Requirement { text, is_met: true, met_by: None });
         };
-        let obstacle = "Go is not on PATH; install Go 1.26 or later, put the binaries on PATH, or \
+        let obstacle = "Go is not on PATH; install Go 1.27 or later, put the binaries on PATH, or \
                         enable their downloads with KAB_MIRROR_*";
         let obstacle = (!self.control_plane.has_go()).then_some(obstacle);
         Some(Requirement::new(&format!("Go to build {to_build}"), obstacle))

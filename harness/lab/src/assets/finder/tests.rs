@@ -216,7 +216,7 @@ fn an_etcd_without_progress_requests_is_skipped_unless_the_user_names_it() {
 fn not_found_error_lists_remedies() {
     let error = Fixture::new().finder.find(false, &Silent).unwrap_err().to_string();
     for hint in
-        ["Go 1.26", "KUBEBUILDER_ASSETS", "KAB_MIRROR_ETCD", "are disabled", "Go is not on PATH"]
+        ["Go 1.27", "KUBEBUILDER_ASSETS", "KAB_MIRROR_ETCD", "are disabled", "Go is not on PATH"]
     {
         assert!(error.contains(hint), "{hint} is not in: {error}");
     }

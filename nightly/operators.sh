@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs operator-bugs with a small correct operator for each of three client libraries, so that kab
-# keeps working with operators in any language. Needs Go, and Java with Maven.
+# keeps working with operators in any language. Needs Go 1.27, and Java 25 with Maven 3.10.
 # usage: nightly/operators.sh OUT [client-go|kube-rs|fabric8 ...]
 #
 # OUT/NAME   the run of each operator
@@ -34,7 +34,7 @@ for name in "$@"; do
         fabric8)
             cp "$sources/fabric8/pom.xml" "$out/build"
             mvn --batch-mode --quiet --file "$out/build/pom.xml" dependency:copy-dependencies -DoutputDirectory=lib
-            javac -cp "$out/build/lib/*" -d "$out/build/classes" "$sources/fabric8/LampOperator.java"
+            javac --release 25 -cp "$out/build/lib/*" -d "$out/build/classes" "$sources/fabric8/LampOperator.java"
             command=(java -XX:TieredStopAtLevel=1 -cp "$out/build/classes:$out/build/lib/*" LampOperator) ;;
         *)
             echo "unknown operator $name; write client-go, kube-rs or fabric8" >&2

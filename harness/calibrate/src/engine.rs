@@ -135,6 +135,7 @@ fn peer(transport: Transport, server: &Ready) -> Result<Peer, CalibrateError> {
 }
 
 /// Returns the connection settings for a null server with TLS, given its CA certificate (PEM).
+#[expect(deprecated, reason = "see rustls in Cargo.toml")]
 pub fn tls_peer(address: SocketAddr, protocol: Protocol, ca: &str) -> Result<Peer, Box<dyn Error>> {
     let mut roots = rustls::RootCertStore::empty();
     let ca = CertificateDer::from_pem_slice(ca.as_bytes())?;

@@ -172,6 +172,7 @@ fn client(config: &Config, version: Version) -> Result<Client, RouteError> {
 }
 
 /// Makes *ring* the process's TLS provider. Does nothing if there is one.
+#[expect(deprecated, reason = "see rustls in Cargo.toml")]
 pub fn install_tls_provider() {
     // The only error is that a provider is installed already.
     let _ = rustls::crypto::ring::default_provider().install_default();

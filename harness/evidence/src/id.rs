@@ -58,7 +58,7 @@ impl OpId {
     fn digits(self) -> [u8; 32] {
         let id = u128::from(self.nonce) << 64 | u128::from(self.sequence);
         let mut digits = [0; 32];
-        for (pair, byte) in digits.chunks_exact_mut(2).zip(id.to_be_bytes()) {
+        for (pair, byte) in digits.as_chunks_mut::<2>().0.iter_mut().zip(id.to_be_bytes()) {
             pair[0] = HEX_DIGITS[usize::from(byte >> 4)];
             pair[1] = HEX_DIGITS[usize::from(byte & 0xf)];
         }

@@ -22,8 +22,8 @@ pub(crate) fn check(index: &Index<'_>, violations: &mut Vec<Violation>) {
         let last = events.iter().map(|event| event.version.revision).fold(*bookmark, u64::max);
         let end_of =
             |revision| index.changes.partition_point(|change| change.version.revision <= revision);
-        for position in end_of(after)..end_of(last) {
-            let change = &index.changes[position];
+        let changes = index.changes.iter().enumerate();
+        for (position, change) in changes.take(end_of(last)).skip(end_of(after)) {
             if !delivered.contains(&(change.version.revision, change.key)) {
                 skipped.entry(position).or_default().push(watch.id);
             }

@@ -10,6 +10,7 @@ use tokio_rustls::TlsAcceptor;
 use super::ServerError;
 
 /// Returns an acceptor that prefers HTTP/2, and the CA certificate (PEM) that clients must trust.
+#[expect(deprecated, reason = "see rustls in Cargo.toml")]
 pub(super) fn acceptor() -> Result<(TlsAcceptor, String), ServerError> {
     let hosts = vec!["localhost".to_owned(), "127.0.0.1".to_owned()];
     let issued = certificate::for_hosts("kab null server", hosts, None)?;

@@ -85,6 +85,7 @@ pub async fn gateway(kubeconfig: &Path, own: &Certificate, user_token: &str) -> 
     install_tls_provider();
     let chain = vec![CertificateDer::from_pem_slice(own.certificate.as_bytes()).unwrap()];
     let key = PrivateKeyDer::from_pem_slice(own.key.as_bytes()).unwrap();
+    #[expect(deprecated, reason = "see rustls in Cargo.toml")]
     let mut tls =
         ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key).unwrap();
     tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];

@@ -216,6 +216,7 @@ pub(crate) fn http(tls: ClientConfig, version: Version) -> Http {
         .build(connector)
 }
 
+#[expect(deprecated, reason = "see rustls in Cargo.toml")]
 fn trusting(roots: RootCertStore) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, String> {
     let builder = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
     let builder = builder.with_safe_default_protocol_versions().map_err(|e| e.to_string())?;

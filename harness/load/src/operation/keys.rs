@@ -200,9 +200,9 @@ mod tests {
             for popularity in
                 [Popularity::Uniform, Popularity::Sequential, Popularity::Zipf { exponent }]
             {
-                let keys = keys(entities, popularity, seed);
-                prop_assert!(keys.entity(index) < entities);
-                prop_assert_eq!(keys.entity(index), keys.clone().entity(index));
+                let chosen = keys(entities, popularity, seed).entity(index);
+                prop_assert!(chosen < entities);
+                prop_assert_eq!(chosen, keys(entities, popularity, seed).entity(index));
             }
         }
     }

@@ -220,10 +220,9 @@ fn limits(out: &mut String, all: &[Limit]) -> std::fmt::Result {
     writeln!(out, "\n| highest number that works | A | B |\n|---|---:|---:|")?;
     let single_system = all.iter().all(|limit| limit.system == all[0].system);
     all.iter().try_for_each(|limit| {
-        let system = Some(limit.system.as_str()).filter(|_| !single_system);
+        let system = (!single_system).then_some(limit.system.as_str());
         let what = quantity(&limit.what, system, &limit.others);
-        let b =
-            limit.b.text.clone() + &ratio_suffix(Some(limit.ratio).filter(|_| limit.a != limit.b));
+        let b = limit.b.text.clone() + &ratio_suffix((limit.a != limit.b).then_some(limit.ratio));
         table_row(out, &[&what, &limit.a.text, &b])
     })
 }

@@ -57,7 +57,7 @@ impl Matrix {
         for (row, threshold) in limits {
             let mut others = threshold.others.clone();
             let within = if others.len() > 1 { others.pop_first() } else { None };
-            let system = Some(threshold.system.as_str()).filter(|_| self.systems.len() > 1);
+            let system = (self.systems.len() > 1).then_some(threshold.system.as_str());
             let what = thresholds::quantity(&threshold.what, system, &others);
             let [passed, failed] = thresholds::ends(threshold);
             let within = within.map(|(name, value)| axis(&name, &value));

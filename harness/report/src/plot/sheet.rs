@@ -91,7 +91,9 @@ impl Sheet {
 
     pub fn dashed(&mut self, from: Pixel, to: Pixel, paint: Paint, width: f64) {
         let points: Vec<_> = along(from, to, 5.0).collect();
-        points.chunks_exact(2).for_each(|dash| self.line(dash.to_vec(), paint, width));
+        for dash in points.as_chunks::<2>().0 {
+            self.line(dash.to_vec(), paint, width);
+        }
     }
 
     pub fn dot(&mut self, at: Pixel, paint: Paint, radius: f64) {

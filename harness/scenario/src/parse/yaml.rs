@@ -189,7 +189,7 @@ struct Builder {
 impl Builder {
     fn event(&mut self, event: Event<'_>, span: Span) -> Result<(), Fatal> {
         match event {
-            Event::DocumentStart(..) => {
+            Event::DocumentStart { .. } => {
                 self.documents += 1;
                 if self.documents > 1 && self.dialect == Dialect::Scenario {
                     let place = self.places.span(span);
@@ -199,28 +199,28 @@ impl Builder {
                     return Err(problem.into());
                 }
             }
-            Event::Alias(anchor) => {
+            Event::Alias { anchor_id, .. } => {
                 let place = self.places.span(span);
-                let node = self.anchors.copy(anchor, &place)?;
+                let node = self.anchors.copy(anchor_id, &place)?;
                 if self.stack.len() + depth(&node) > MAX_DEPTH {
                     return Err(too_deep(place));
                 }
                 self.add(node, place);
             }
-            Event::Scalar(text, style, anchor, tag) => {
+            Event::Scalar { value, style, anchor_id, tag, .. } => {
                 let place = self.places.span(span);
                 self.check_tag(tag.as_deref(), &place);
-                self.scalar(&text, style, anchor, tag.as_deref(), place)?;
+                self.scalar(&value, style, anchor_id, tag.as_deref(), place)?;
             }
-            Event::SequenceStart(_, anchor, tag) => {
+            Event::SequenceStart { anchor_id, tag, .. } => {
                 self.check_tag(tag.as_deref(), &self.places.span(span));
-                self.open(Content::List(Vec::new()), anchor, span)?;
+                self.open(Content::List(Vec::new()), anchor_id, span)?;
             }
-            Event::MappingStart(_, anchor, tag) => {
+            Event::MappingStart { anchor_id, tag, .. } => {
                 self.check_tag(tag.as_deref(), &self.places.span(span));
-                self.open(Content::Map(OpenMap::default()), anchor, span)?;
+                self.open(Content::Map(OpenMap::default()), anchor_id, span)?;
             }
-            Event::SequenceEnd | Event::MappingEnd => self.close(span)?,
+            Event::SequenceEnd { .. } | Event::MappingEnd { .. } => self.close(span)?,
             _ => {}
         }
         Ok(())
@@ -254,7 +254,7 @@ impl Builder {
         place: Place,
     ) -> Result<(), Fatal> {
         let standard = tag.and_then(|tag| tag.suffix_in_namespace(STANDARD_TAGS));
-        let is_plain = tag.is_none() && style == ScalarStyle::Plain;
+        let is_plain = tag.is_none() && matches!(style, ScalarStyle::Plain { .. });
         if let Some(OpenCollection { content: Content::Map(map), .. }) = self.stack.last_mut()
             && map.slot.is_none()
         {

@@ -63,6 +63,7 @@ impl Server {
     }
 }
 
+#[expect(deprecated, reason = "see rustls in Cargo.toml")]
 fn tls() -> (TlsAcceptor, Arc<ClientConfig>) {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let certified = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();

@@ -141,6 +141,7 @@ pub(super) fn download_text(url: &str, retry: RetryPolicy) -> Result<String, Dow
     attempt()
 }
 
+#[expect(deprecated, reason = "see rustls in Cargo.toml")]
 fn http(url: &str, retry: RetryPolicy) -> ureq::Agent {
     let tls = TlsConfig::builder()
         .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))

@@ -95,7 +95,7 @@ fn describe(range: &SizeRange<Signature>, copy: u64) -> String {
 fn results(found: &[SizeRange<Signature>], tried: &BTreeMap<u64, SizedRequest>) -> BoundaryResults {
     let refused = found.iter().position(|range| range.response.1.is_some());
     // Sizes that are accepted above the first rejection are not reliable, and do not count.
-    let before = refused.map_or(found.len(), |first| first).checked_sub(1);
+    let before = refused.unwrap_or(found.len()).checked_sub(1);
     let accepted = before.and_then(|at| tried.get(&found[at].last)).map(|largest| {
         let selected = largest.request.selected.as_ref();
         LargestAccepted {

@@ -34,6 +34,7 @@ impl Listener {
             certificate::for_hosts("kab proxy", vec![Ipv4Addr::LOCALHOST.to_string()], None)?;
         let chain = vec![CertificateDer::from_pem_slice(issued.certificate.as_bytes())?];
         let key = PrivateKeyDer::from_pem_slice(issued.key.as_bytes())?;
+        #[expect(deprecated, reason = "see rustls in Cargo.toml")]
         let tls = ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key)?;
         let socket = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
 

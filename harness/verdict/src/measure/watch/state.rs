@@ -289,7 +289,7 @@ impl WatcherState {
         let unseen_deletes =
             (deletes.lost.len() + deletes.coalesced.len()) as u64 + deletes.outstanding;
         let expected = u64::from(history.len().saturating_sub(start)) + unseen_deletes;
-        let delivered = self.seen.len() as u64;
+        let delivered = self.seen.count() as u64;
         let lost = (self.missing.len() + deletes.lost.len()) as u64;
         let coalesced = self.coalesced + deletes.coalesced.len() as u64;
         let settled = delivered + lost + self.relisted + coalesced + self.skipped;

@@ -831,6 +831,6 @@ if __name__ == "__main__":
     except (Failure, OSError) as error:
         sys.exit(f"FAILED: {error}")
     except RecursionError:
-        sys.exit("FAILED: an object is nested too deeply for this version of Python; run the script with Python 3.11")
+        sys.exit("FAILED: an object is nested too deeply for this version of Python; run the script with Python 3.15")
     except KeyboardInterrupt:
         sys.exit("FAILED: interrupted; run the same command again")

@@ -18,7 +18,9 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
-        with: { go-version: "1.26", cache: false }
+        with: { go-version: "1.27", cache: false }
+      - uses: actions/setup-python@v6
+        with: { python-version-file: .python-version }
       # The evidence needs the space, and GitHub promises only 14 GB.
       - run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
       - name: Get the accepted runs and the trends
@@ -71,7 +73,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
-        with: { go-version: "1.26", cache: false }
+        with: { go-version: "1.27", cache: false }
       - run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
       - name: Get the accepted runs and the trends
         uses: actions/cache/restore@v5
@@ -117,7 +119,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
-        with: { go-version: "1.26", cache: false }
+        with: { go-version: "1.27", cache: false }
       - name: Get the accepted runs and the trends
         uses: actions/cache/restore@v5
         with: { path: night/kept, key: families-kept-, restore-keys: families-kept- }
@@ -182,7 +184,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
-        with: { go-version: "1.26", cache: false }
+        with: { go-version: "1.27", cache: false }
       - name: Install the peers h2load, wrk and oha
         run: |
           sudo apt-get update -qq
@@ -213,9 +215,9 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
-        with: { go-version: "1.26", cache: false }
+        with: { go-version: "1.27", cache: false }
       - uses: actions/setup-java@v5
-        with: { distribution: temurin, java-version: "17" }
+        with: { distribution: temurin, java-version: "25" }
       - run: nightly/operators.sh night
         timeout-minutes: 80
       - uses: actions/upload-artifact@v7
@@ -238,7 +240,9 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
-        with: { go-version: "1.26", cache: false }
+        with: { go-version: "1.27", cache: false }
+      - uses: actions/setup-python@v6
+        with: { python-version-file: .python-version }
       - run: sudo --preserve-env=PATH,HOME,CI,GITHUB_ACTIONS bash .ci/run nightly ${{ matrix.half }}
         timeout-minutes: 230
       - if: failure()

@@ -15,6 +15,8 @@ jobs:
     env: { GH_TOKEN: "${{ github.token }}" }
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
+        with: { python-version-file: .python-version }
       - uses: actions/cache@v5
         with: { path: ~/.cache/kab/tools, key: "site-${{ hashFiles('release/site/build.sh') }}" }
       # If this fails, nothing is deployed, so the site keeps its night. A fork could upload an artifact of that name, too.

@@ -1,6 +1,7 @@
 //! Validates a document against the JSON schema, and translates the validator's errors into
 //! messages about fields and steps, with suggestions.
 
+use std::cmp::Reverse;
 use std::sync::OnceLock;
 
 use jsonschema::error::{TypeKind, ValidationErrorKind as Kind};
@@ -30,11 +31,11 @@ pub enum Document {
 pub fn problems(root: &Node, document: Document) -> Vec<Problem> {
     let json = root.to_shallow_json();
     let Some(validator) = validator(document) else { return Vec::new() };
-    validator
-        .iter_errors(&json)
-        .take(MAX_ERRORS)
-        .flat_map(|error| translate(root, &error))
-        .collect()
+    let mut errors: Vec<_> = validator.iter_errors(&json).take(MAX_ERRORS).collect();
+    // Only the first problem at a place is shown, and a step shares its place with its first key.
+    // The innermost comes first, whatever order the validator has.
+    errors.sort_by_key(|error| Reverse(error.instance_path().as_str().matches('/').count()));
+    errors.iter().flat_map(|error| translate(root, error)).collect()
 }
 
 fn validator(of: Document) -> Option<&'static Validator> {

@@ -29,6 +29,9 @@ mapfile -t libraries < <(ldd "${programs[@]}" | sed -nE 's/^\s+(.* => )?(\/\S+) 
 mkdir -p "$root/etc"
 mkdir -m 1777 "$root/tmp"
 cp -rL --parents "${programs[@]}" "${libraries[@]}" /usr/share/{postgresql/"$version",zoneinfo/UTC} "$root"
+# Some libraries can lie outside the loader's default folders, such as those of a newer GCC.
+dirname "${libraries[@]}" | sort -u > "$root/etc/ld.so.conf"
+ldconfig -r "$root"
 printf 'root:x:0:0::/:/bin/sh\npostgres:x:999:999::/:/bin/sh\n' > "$root/etc/passwd"
 printf 'root:x:0:\npostgres:x:999:\n' > "$root/etc/group"
 install "$here/postgres" "$root/entrypoint"

@@ -55,7 +55,17 @@ impl Plane {
         Self { client: connect(local.kubeconfig()).await.unwrap(), local, supervisor, sandbox }
     }
 
+    /// The API server holds back a create for 2 s if its CRD is new. If it replaces the CRD's storage
+    /// meanwhile, it asks for the request again, and client-go sends it.
     pub async fn send(&self, method: &str, path: &str, media: &str, body: &Value) -> (u16, Value) {
+        let (status, answer) = self.send_once(method, path, media, body).await;
+        if status == 503 && answer["message"] == "apiserver is shutting down" {
+            return self.send_once(method, path, media, body).await;
+        }
+        (status, answer)
+    }
+
+    async fn send_once(&self, method: &str, path: &str, media: &str, body: &Value) -> (u16, Value) {
         let request =
             hyper::Request::builder().method(method).uri(path).header("content-type", media);
         let body = if body.is_null() { Vec::new() } else { body.to_string().into_bytes() };

@@ -71,7 +71,13 @@ fn a_server_below_its_limit_is_not_and_watchers_return_with_streamed_lists() {
 #[test]
 fn a_kill_that_ends_the_steps_is_a_result_and_confirms_nothing_else() {
     let sandbox = Sandbox::new();
-    let sets = ["objects=300", "records=6000", "memory=600MB", "before=30s", "after=10s"];
+    // The flood ends when the server is killed, so `settle` starts while it is down.
+    let sets = [
+        "memory=900MiB",
+        "steps.priority={name: priority, seed: {count: 40, bulk: true, payload: {records: 2500}}}",
+        "steps.moreVersions={name: moreVersions, request: {via: apiserver, path: '/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?pretty=true', deadline: 5m, repeat: 60, inFlight: 60}}",
+        "steps.settle={name: settle, apply: {manifests: [{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}]}}",
+    ];
     let ended = sandbox.run(&["budgets"], &sets).wait();
     let record = sandbox.completed_record(&ended);
     assert!(

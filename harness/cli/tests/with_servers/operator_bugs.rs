@@ -1,7 +1,7 @@
 //! Tests the step `disturb` against correct and faulty variants of kab's small operator.
 
 use kab_evidence::folder::RunFolder;
-use kab_evidence::record::Verdict;
+use kab_evidence::record::{RunState, Verdict};
 use kab_evidence::results::{DisturbResults, OperatorBug};
 use kab_test_needs::needs;
 
@@ -109,6 +109,41 @@ fn an_operator_can_wait_for_its_first_child_and_needs_storage_that_can_grow() {
         record.cells[0].steps[0].results_of().unwrap();
     assert_eq!((bugs.len(), undecided), (0, 1), "{}", ended.stderr);
     assert!(gaps[0].contains("allowVolumeExpansion"), "{gaps:?}");
+}
+
+#[needs(nightly)]
+#[test]
+fn updates_are_left_out_if_the_server_rejects_them_but_not_if_it_fails() {
+    let run = |rule: &str| {
+        let sandbox = Sandbox::new();
+        let step = "{ quiet: 250ms, retriesWithin: 1s, only: [undisturbed] }";
+        let steps = format!(
+            "steps=[{{ name: rule, apply: {{ manifests: [{rule}] }} }}, {{ name: noupdate, disturb: {step} }}]"
+        );
+        let claim = "claims=[{ id: a, statement: s, confirmed: noupdate.updated, refuted: '!noupdate.updated' }]";
+        let sets = ["operator={ env: { FAULT: children }, manifests: [] }", &steps, claim];
+        let ended = sandbox.run(&[CHILDREN], &sets).wait();
+        (sandbox.record(), ended.stderr)
+    };
+    // Only kab changes the spec. The condition fails with 403, and a webhook that is down with 500.
+    let webhook = |condition: &str| {
+        format!(
+            "{{ apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {{ name: a }},
+               webhooks: [{{ name: a.example.com, sideEffects: None, admissionReviewVersions: [v1],
+                 clientConfig: {{ url: 'https://127.0.0.1:1' }},
+                 rules: [{{ operations: [UPDATE], apiGroups: ['*'], apiVersions: ['*'], resources: [coupons] }}],
+                 matchConditions: [{{ name: a, expression: 'object.spec != oldObject.spec && {condition}' }}] }}] }}"
+        )
+    };
+    let (rejected, output) = run(&webhook("object.spec.missing"));
+    assert_eq!(rejected.verdicts[0].verdict, Verdict::Refuted, "{output}");
+    assert!(output.contains("Updates were not tested"), "{output}");
+
+    let (failed, output) = run(&webhook("true"));
+    assert!(
+        matches!(&failed.state, RunState::Failed { reason } if reason.contains("failed calling webhook")),
+        "{output}"
+    );
 }
 
 #[needs(variants)]

@@ -43,6 +43,7 @@ struct Life {
     /// The idle time for which each state lasted.
     waited: BTreeMap<Phase, Duration>,
     writes: Vec<Write>,
+    has_unknown_write: bool,
     rejected_update: Option<String>,
 }
 
@@ -67,6 +68,11 @@ pub async fn record(lives: &mut Lives<'_>) -> Result<Baseline, DisturbError> {
     let mut suspects_update = false;
     for _ in 1..MAX_LIVES {
         let later = live(lives, Some(&earlier), by_user, suspects_update).await?;
+        // A child that kab missed would look like one that varies, and so would not be compared.
+        if earlier.has_unknown_write || later.has_unknown_write {
+            earlier = later;
+            continue;
+        }
         let mut ignored = by_user.clone();
         for (left, right) in earlier.states.values().zip(later.states.values()) {
             ignored.0.extend(differences(left, right, by_user).into_iter().map(|one| one.place));
@@ -117,7 +123,7 @@ pub async fn record(lives: &mut Lives<'_>) -> Result<Baseline, DisturbError> {
         writes.retain(|write| earlier.writes.iter().any(|other| other.id == write.id));
         return Ok(Baseline { states, writes, ignored, bugs, undecided, rejected_update });
     }
-    Err(DisturbError::Erratic)
+    Err(if earlier.has_unknown_write { DisturbError::WritesTimeOut } else { DisturbError::Erratic })
 }
 
 /// Runs one life. It ends early if the object cannot be deleted, or the operator is in a loop.
@@ -134,7 +140,11 @@ async fn live(
             continue;
         }
         match (lives.enter(phase).await, phase, earlier) {
-            (Err(DisturbError::Rejected { message, .. }), Phase::Update, None) => {
+            (
+                Err(DisturbError::Rejected { message, status: Some(400..500), .. }),
+                Phase::Update,
+                None,
+            ) => {
                 (lives.bodies.patch, life.rejected_update) = (None, Some(message));
                 continue;
             }
@@ -161,7 +171,8 @@ async fn live(
             break;
         }
     }
-    life.writes.clone_from(&lives.proxy().traffic().life.writes);
+    let traffic = &lives.proxy().traffic().life;
+    (life.writes, life.has_unknown_write) = (traffic.writes.clone(), traffic.has_unknown_write);
     Ok(life)
 }
 

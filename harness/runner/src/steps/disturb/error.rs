@@ -37,6 +37,11 @@ pub enum DisturbError {
          with; raise `quiet`"
     )]
     Erratic,
+    #[error(
+        "the operator's writes time out in the API server, so kab cannot tell which children exist; \
+         see logs/operator.log, and check the webhooks and the load of this machine"
+    )]
+    WritesTimeOut,
     #[error("this operator has no case `{name}`; its cases are: {known}")]
     UnknownCase { name: String, known: String },
     #[error(transparent)]

@@ -55,6 +55,8 @@ pub struct LifeTraffic {
     pub recent: RecentWrites,
     /// The first phase in which no `StorageClass` let the operator resize a claim.
     pub rejected_resize: Option<Phase>,
+    /// Whether a write of the operator timed out in the API server. It may have created a child that kab does not know.
+    pub has_unknown_write: bool,
     /// The last version that a write returned, by UID.
     pub objects: BTreeMap<String, Value>,
 }
@@ -139,6 +141,7 @@ impl Traffic {
         {
             life.rejected_resize.get_or_insert(life.phase);
         }
+        life.has_unknown_write |= status == StatusCode::GATEWAY_TIMEOUT;
         let names_an_object = response.contains(NAME_PREFIX) || response.contains("kab-preflight");
         if !status.is_success() || (names_an_object && !response.contains(&life.name)) {
             return false;
@@ -197,6 +200,17 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn the_outcome_of_a_write_is_unknown_after_a_timeout_but_not_after_a_rejection() {
+        let call = Call::parse(&http::Method::POST, &"/api/v1/maps".parse().unwrap()).unwrap();
+        let mut traffic = Traffic::default();
+        traffic.record(&call, false, StatusCode::CONFLICT, "{}");
+        assert!(!traffic.life.has_unknown_write);
+        traffic.record(&call, false, StatusCode::GATEWAY_TIMEOUT, "{}");
+        traffic.record(&call, false, StatusCode::CREATED, "{}");
+        assert!(traffic.life.has_unknown_write);
+    }
 
     #[test]
     fn a_write_says_what_it_changed() {

@@ -158,9 +158,16 @@ impl Rule {
 
     /// `*` also matches each word that anyone may invent, so such verbs and subresources are no permissions of their own.
     pub fn is_countable(&self, verb: &str) -> bool {
+        let (is_known_verb, is_served) = (VERBS.contains(&verb), self.subresource != "finalizers");
+        let is_bound_in_namespace =
+            matches!(self.binding, Binding::Role | Binding::ClusterRoleInNamespace);
+        if is_bound_in_namespace && !self.resource.is_namespaced {
+            // This rule grants nothing, so kubectl can confirm the question only through another rule's `*`.
+            return is_known_verb && is_served;
+        }
         match self.wildcard {
-            Wildcard::Verb => VERBS.contains(&verb),
-            Wildcard::Resource => self.subresource != "finalizers",
+            Wildcard::Verb => is_known_verb,
+            Wildcard::Resource => is_served,
             _ => true,
         }
     }

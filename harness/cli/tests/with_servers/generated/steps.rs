@@ -296,7 +296,13 @@ fn link(step: &mut Step, earlier: &[Step], choice: Index) {
 }
 
 /// Returns false for a fault beside a step such as `seed`, which rightly fails if its requests do.
+/// A seed also fails if a load deletes its objects before it has labelled them.
 fn can_run_together(steps: &[Step]) -> bool {
+    let labels = |step: &Step| step.verb == "seed" && step.options["shares"].as_u64() > Some(1);
+    let deletes = |step: &Step| step.options["mix"]["delete"] == 1;
+    if steps.iter().any(labels) && steps.iter().any(deletes) {
+        return false;
+    }
     let bears_fault = |step: &Step| ["fault", "load", "subscribe"].contains(&step.verb);
     steps.iter().all(bears_fault) || steps.iter().all(|step| step.verb != "fault")
 }

@@ -41,5 +41,4 @@ mod slow {
     mod nightly;
     mod published;
     mod quoted;
-    mod releases;
 }

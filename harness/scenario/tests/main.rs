@@ -18,6 +18,4 @@ mod remedies;
 mod robust;
 mod samples;
 mod shipped;
-mod slow {
-    mod kept;
-}
+mod stored;

@@ -38,7 +38,7 @@ pub struct ClusterArgs {
     #[arg(long, value_name = "NAME")]
     pub context: Option<String>,
     /// Allow steps that can disrupt an existing cluster; repeat the `--context` name to confirm.
-    #[arg(long, value_name = "NAME", alias = "consent")]
+    #[arg(long, value_name = "NAME")]
     pub allow_disruptive: Option<String>,
     /// Test this CRD as the existing cluster has it; kab never changes or deletes it.
     #[arg(long, value_name = "NAME")]

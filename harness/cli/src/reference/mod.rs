@@ -1,6 +1,5 @@
 //! Generates `docs/commands.md` from the command line's definition and the list of variables.
 
-mod kept;
 mod variables;
 
 use std::fs;

@@ -115,7 +115,7 @@ fn run(sandbox: &Sandbox, kubeconfig: &Path, extra_args: &[&str]) -> KabOutput {
     let text = include_str!("../../../../scenarios/quickstart.yaml");
     std::fs::write(&scenario, text.replace("\n  claims:", EXTRA_STEPS)).unwrap();
     let scenario = ["run", scenario.to_str().unwrap(), "--seed", "1"];
-    let args = ["--provider", "existing", "--context", "kab", "--consent", "kab"];
+    let args = ["--provider", "existing", "--context", "kab", "--allow-disruptive", "kab"];
     let short: Vec<_> = SHORT_QUICKSTART.iter().flat_map(|set| ["--set", set]).collect();
     let rest = ["--out", out.to_str().unwrap()];
     let mut command = sandbox.kab(&[&scenario[..], &args, &short, &rest, extra_args].concat());

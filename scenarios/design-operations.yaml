@@ -140,9 +140,9 @@ spec:
     - name: released
       request: { method: PATCH, path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/old", body: { metadata: { finalizers: null } }, select: /metadata/resourceVersion }
 
-    # From here on, the optional guards are in force, too. role-without-patch.yaml is left out, because kubectl needs patches.
+    # From here on, the optional guard is in force, too. role-without-patch.yaml is left out, because kubectl needs patches.
     - name: optional
-      apply: { manifests: [design-optional/update-interval.yaml, design-optional/finalizers-at-creation.yaml] }
+      apply: { manifests: [design-optional/finalizers-at-creation.yaml] }
     - name: lateFinalizer
       request:
         method: PATCH

@@ -45,7 +45,6 @@ fn kubectl_works_with_the_files_of_the_manual() {
     let shop = Shell::new(&sandbox, cluster.local.kubeconfig());
     install(&shop);
     shop.succeeds("kubectl apply --server-side --field-manager gitops -f scenarios/design-guards/");
-    the_withdrawn_policy_replaces_the_old_one(&shop);
     a_tenant_applies_edits_labels_restores_and_deletes(&shop);
     no_order_exceeds_the_stated_size(&shop, &cluster);
     the_role_without_patch_allows_replace(&shop);
@@ -53,17 +52,6 @@ fn kubectl_works_with_the_files_of_the_manual() {
     an_upgrade_undoes_a_choice_only_on_request(&shop);
     a_crd_that_is_not_served_can_be_changed(&shop);
     the_folder_of_the_application_contains_no_guard(&shop, &cluster);
-}
-
-fn the_withdrawn_policy_replaces_the_old_one(shop: &Shell) {
-    shop.run("kubectl apply -f -", include_str!("../54ab5b6e/update-interval.yaml")).unwrap();
-    shop.run(&format!("{TENANT} apply -f -"), &order("old").to_string()).unwrap();
-    let removal = format!(
-        r#"{TENANT} patch order old --dry-run=server --type merge -p '{{"spec":{{"note":null}}}}'"#
-    );
-    shop.await_error(&removal, "try again later");
-    shop.succeeds("kubectl apply -f scenarios/design-optional/update-interval.yaml");
-    shop.await_success(&removal, "");
 }
 
 fn a_tenant_applies_edits_labels_restores_and_deletes(shop: &Shell) {

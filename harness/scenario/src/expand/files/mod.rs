@@ -1,7 +1,6 @@
 //! Embeds the files that a scenario refers to (CRDs, manifests, rates) in the scenario itself.
 //! Reports and resumed runs have only the scenario's text, so it must be self-contained.
 
-mod moved;
 mod series;
 
 use std::path::Path;
@@ -154,18 +153,15 @@ fn contents(
     let place = slot.place.clone();
     let name = slot.text().unwrap_or_default();
     let Some(path) = path else {
-        let names = moved::current_names(name, |name| built_in::manifest(name).is_some());
-        let built_in = names.iter().map(|name| Some(Source::new(name, built_in::manifest(name)?)));
-        match (content, built_in.collect::<Option<Vec<_>>>().as_deref()) {
-            (Content::Definition, Some([source])) => {
-                return definition(root, slot, definitions(source)?);
+        if let Some(text) = built_in::manifest(name) {
+            let source = Source::new(name, text);
+            match content {
+                Content::Definition => return definition(root, slot, definitions(&source)?),
+                Content::Objects | Content::Roles => {
+                    return Ok(list(&objects(&source, false, budget)?, content, &place));
+                }
+                Content::Series => {}
             }
-            (Content::Objects | Content::Roles, Some(sources)) => {
-                let found: Result<Vec<_>, _> =
-                    sources.iter().map(|source| objects(source, false, budget)).collect();
-                return Ok(list(&found?.concat(), content, &place));
-            }
-            _ => {}
         }
         let message = "this scenario was not read from a folder, so kab cannot find the file";
         let help = match content {
@@ -200,10 +196,8 @@ fn contents(
         }
         Content::Objects | Content::Roles => {
             let mut found = Vec::new();
-            for name in moved::current_names(name, |name| folder.join(name).exists()) {
-                for source in sources(&folder.join(name)).map_err(unreadable)? {
-                    found.extend(objects(&source, file.is_dir(), budget)?);
-                }
+            for source in sources(&file).map_err(unreadable)? {
+                found.extend(objects(&source, file.is_dir(), budget)?);
             }
             if found.is_empty() {
                 return Err(none_in_folder("there are no manifests in this folder"));

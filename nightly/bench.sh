@@ -19,9 +19,7 @@ mkdir -p "$out/kept"
 reference=$out/kept/bench.json
 echo "# The benchmarks did not run to their end" > "$out/summary.md"
 
-# Former versions of this script had no folder `kept`.
-[ ! -d "$earlier/kept" ] || earlier+=/kept
-[ -f "$reference" ] || [ ! -f "$earlier/bench.json" ] || cp "$earlier/bench.json" "$reference"
+[ -f "$reference" ] || [ ! -f "$earlier/kept/bench.json" ] || cp "$earlier/kept/bench.json" "$reference"
 against=()
 [ ! -f "$reference" ] || [[ ,${KAB_ACCEPT:-}, =~ ,\ *(bench|all)\ *, ]] || against=(--against "$reference")
 

@@ -48,13 +48,6 @@ if [ -z "$kab" ]; then
     fi
 fi
 
-# Former versions of this script kept whole suites instead.
-for name in "${names[@]}"; do
-    if [ ! -d "${earlier:-/nonexistent}/kept" ] && [ -f "${earlier:-/nonexistent}/$name/suite.json" ] && [ ! -d "$out/kept/$name" ]; then
-        "$kab" publish "$earlier/$name" "$out/kept/$name" > /dev/null || fail "kab could not read the earlier night's folder \`$name\`."
-    fi
-done
-
 IFS=', ' read -ra accepted <<< "${KAB_ACCEPT:-}"
 for scenario in "${accepted[@]}"; do
     case $scenario in

@@ -45,7 +45,6 @@ pub struct WorkerConfig {
     /// Determines the names of the objects to create or read.
     pub seed: u64,
     /// Path of the operation log.
-    #[serde(rename = "ledger")]
     pub oplog: PathBuf,
 }
 

@@ -9,7 +9,7 @@ use super::Report;
 use crate::live::Sample;
 
 /// The protocol version. Increase it for any change that the other side could misread.
-pub const PROTOCOL: u32 = 1;
+pub const PROTOCOL: u32 = 2;
 
 /// The length of a malformed line's excerpt in an error.
 const MAX_EXCERPT_CHARS: usize = 200;
@@ -128,25 +128,25 @@ mod tests {
 
     /// If these lines change, increase `PROTOCOL`.
     #[test]
-    fn version_1_format_is_stable() {
+    fn version_2_format_is_stable() {
         let start =
             write(&CoordinatorMessage::<()>::Start { at: Mono::from_nanos(5), progress: false })
                 .unwrap();
-        assert_eq!(start, "{\"protocol\":1,\"message\":\"start\",\"at\":5}\n");
+        assert_eq!(start, "{\"protocol\":2,\"message\":\"start\",\"at\":5}\n");
         let ready = write(&WorkerMessage::Ready { clock: "b".into(), scheduled: 2 }).unwrap();
         assert_eq!(
             ready,
-            "{\"protocol\":1,\"message\":\"ready\",\"clock\":\"b\",\"scheduled\":2}\n"
+            "{\"protocol\":2,\"message\":\"ready\",\"clock\":\"b\",\"scheduled\":2}\n"
         );
     }
 
     #[test]
     fn rejects_other_versions_and_malformed_lines() {
         let error =
-            read::<WorkerMessage>(r#"{"protocol":2,"message":"sing","song":[1]}"#).unwrap_err();
-        assert!(matches!(error, ProtocolError::Version { found: 2 }), "{error}");
-        assert!(error.to_string().contains("version 2"), "{error}");
-        for bad in ["", "hello", r#"{"message":"stop"}"#, r#"{"protocol":1,"message":"sing"}"#] {
+            read::<WorkerMessage>(r#"{"protocol":1,"message":"sing","song":[1]}"#).unwrap_err();
+        assert!(matches!(error, ProtocolError::Version { found: 1 }), "{error}");
+        assert!(error.to_string().contains("version 1"), "{error}");
+        for bad in ["", "hello", r#"{"message":"stop"}"#, r#"{"protocol":2,"message":"sing"}"#] {
             let error = read::<WorkerMessage>(bad).unwrap_err();
             assert!(matches!(error, ProtocolError::Malformed { .. }), "{error}");
         }

@@ -44,7 +44,6 @@ pub struct Job {
     pub nonce: u64,
     /// Sequence number of operation 0.
     pub first_sequence: u64,
-    #[serde(rename = "reach")]
     pub endpoint: Endpoint,
     /// The entities that gets, updates, patches and deletes refer to.
     pub existing: Option<Existing>,
@@ -52,7 +51,6 @@ pub struct Job {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub entity: Option<Outline>,
     /// The path of each worker's operation log, with `{}` for the worker's index.
-    #[serde(rename = "ledger")]
     pub oplog: PathBuf,
 }
 

@@ -48,10 +48,8 @@ pub enum Request<J = ()> {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(tag = "message", rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum Response {
-    /// The first message. `server` is the URL of the API server inside the cluster. kab 0.1.0 requires
-    /// `version`, which is the worker's version of kab.
+    /// The first message. `server` is the URL of the API server inside the cluster.
     Hello {
-        version: String,
         server: String,
     },
     Clock {

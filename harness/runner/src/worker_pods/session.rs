@@ -46,7 +46,7 @@ impl Session {
     /// Checks the worker's protocol, and measures its clock.
     pub async fn open(mut link: Link) -> Result<Self, SessionError> {
         let server = match read(&link.next().await.ok_or(SessionError::Ended)?) {
-            Ok(Response::Hello { server, .. }) => server,
+            Ok(Response::Hello { server }) => server,
             Ok(_) => return Err(SessionError::Unexpected),
             Err(ProtocolError::Version { found }) => return Err(SessionError::Version(found)),
             Err(error) => return Err(error.into()),
@@ -120,12 +120,11 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_worker_of_any_version_is_accepted_if_it_has_the_same_protocol() {
+    async fn a_worker_is_accepted_only_if_it_has_the_same_protocol() {
         let open = async |protocol: u32| {
             let (own, mut other) = tokio::io::duplex(1 << 16);
-            let hello = format!(
-                "{{\"protocol\":{protocol},\"message\":\"hello\",\"version\":\"0.1.0\",\"server\":\"\"}}\n"
-            );
+            let hello =
+                format!("{{\"protocol\":{protocol},\"message\":\"hello\",\"server\":\"\"}}\n");
             other.write_all(hello.as_bytes()).await.unwrap();
             let mut worker = Link::over(other);
             tokio::spawn(async move {
@@ -135,7 +134,7 @@ mod tests {
             });
             Session::open(Link::over(own)).await.map(drop).map_err(|error| error.to_string())
         };
-        assert_eq!(open(1).await, Ok(()));
+        assert_eq!(open(kab_load::workers::PROTOCOL).await, Ok(()));
         assert!(open(99).await.unwrap_err().contains("uses version 99 of the worker protocol"));
     }
 }

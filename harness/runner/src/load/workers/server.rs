@@ -52,8 +52,7 @@ pub async fn run_worker_server(port: u16) -> Result<(), WorkerError> {
 
 /// Serves one session, with its evidence in `folder`.
 pub(super) async fn serve(mut link: Link, folder: TempDir) {
-    let version = env!("CARGO_PKG_VERSION").to_owned();
-    link.send(&Response::Hello { version, server: api_server() });
+    link.send(&Response::Hello { server: api_server() });
     let mut session = Session::default();
     while let Some(line) = link.next().await {
         if let Err(error) = session.handle(&line, &mut link, folder.path()).await {

@@ -266,10 +266,10 @@ async fn an_invalid_job_cancels_the_load() {
 async fn another_protocol_version_is_rejected() {
     let (mut own, other) = duplex(1 << 16);
     let task = tokio::spawn(run_worker(Link::over(other)));
-    own.write_all(b"{\"protocol\":2,\"message\":\"assign\"}\n").await.unwrap();
+    own.write_all(b"{\"protocol\":99,\"message\":\"assign\"}\n").await.unwrap();
     let line = Link::over(own).next().await.unwrap();
     let WorkerMessage::Failed { reason } = read(&line).unwrap() else { panic!("{line}") };
-    assert!(reason.contains("version 2"), "{reason}");
+    assert!(reason.contains("version 99"), "{reason}");
     assert!(matches!(task.await.unwrap(), Err(WorkerError::Protocol(_))));
 }
 

@@ -1,7 +1,49 @@
 //! The scenario of a stored run can have names and `--set` paths that kab no longer offers.
 
+use kab_scenario::load::sha256;
 use kab_scenario::model::Spec;
-use kab_scenario::{Style, load_text};
+use kab_scenario::{Style, load, load_stored, load_text};
+
+fn arguments(sets: &[&str]) -> Vec<String> {
+    sets.iter().map(|set| (*set).to_owned()).collect()
+}
+
+fn stored(name: &str, sets: &[&str]) -> Spec {
+    let (text, _) = load(name, &[]).unwrap().stored();
+    let loaded = load_stored(text.clone(), &arguments(sets), &sha256(&text)).unwrap();
+    assert_eq!(loaded.sets, sets);
+    loaded.scenario.spec
+}
+
+fn new(name: &str, sets: &[&str]) -> Option<Spec> {
+    Some(load(name, &arguments(sets)).ok()?.scenario.spec)
+}
+
+#[test]
+fn only_a_stored_run_may_have_a_path_that_has_moved() {
+    let old = ["steps.fill3.seed.count=7"];
+    let current = new("defrag-stall", &["steps.more.seed.count=7"]);
+    assert_eq!(Some(stored("defrag-stall", &old)), current);
+    assert_eq!(new("defrag-stall", &old), None);
+}
+
+#[test]
+fn a_stored_run_skips_its_dead_paths_and_keeps_the_others() {
+    // The file has the first of these paths, but neither the field nor the axis.
+    let live = [
+        "steps.noLists.load.mix.get=9",
+        "steps.noLists.load.retries=2",
+        "matrix.gets.path=steps.noLists.load.mix.update",
+        "matrix.gets.values=[1, 2]",
+    ];
+    let expected = new("read-mix", &live).unwrap();
+    // A step that is gone, a step with another verb, and an axis that is gone.
+    for dead in ["steps.gone.load.rate=5/s", "steps.lists.seed.count=5", "matrix.old.values=[1]"] {
+        let all = [&[dead][..], &live].concat();
+        assert_eq!(stored("read-mix", &all), expected, "{dead}");
+        assert_eq!(new("read-mix", &all), None, "{dead}");
+    }
+}
 
 /// A scenario with each name that was replaced, and the same with the new ones.
 #[test]

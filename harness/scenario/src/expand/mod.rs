@@ -11,7 +11,6 @@ pub mod operator;
 pub mod parameters;
 pub mod path;
 pub mod references;
-pub mod removed;
 mod text_size;
 mod unquoted;
 

@@ -1,5 +1,5 @@
-//! Keeps old `--set` arguments working after a built-in scenario has changed, by translating paths
-//! that it no longer has.
+//! Translates the `--set` paths of stored runs. Up to 0.3.0, kab accepted these former paths of built-in scenarios, and
+//! a run stored them as they were typed. The list is complete, because new runs get no translation.
 
 use crate::diagnostic::source::{Place, Source};
 use crate::expand::path::{self, Path};
@@ -67,8 +67,7 @@ const MOVED: [(&str, &str, Replacement); 10] = [
     ),
 ];
 
-/// Translates old paths in `sets`. Leaves them unchanged if `root` still has them, as the scenario
-/// of a stored run does.
+/// Translates old paths in `sets`. Leaves them unchanged if `root` is so old that it still has them.
 pub(crate) fn translate(root: &Node, sets: &[String]) -> Vec<String> {
     let name = root.get("metadata").and_then(|metadata| metadata.text_at("name"));
     let mut sets = sets.to_vec();

@@ -100,6 +100,13 @@ impl Path {
         self.remove(&mut root.clone())
     }
 
+    /// Returns the shortest start of this path at which `root` has no value.
+    pub fn first_missing(&self, root: &Node) -> Option<String> {
+        let mut starts = (1..=self.0.len()).map(|length| Self(self.0[..length].to_vec()));
+        let missing = starts.find(|start| !start.is_in(root))?;
+        Some(Vec::from_iter(missing.0.into_iter().map(|part| part.name)).join("."))
+    }
+
     /// Removes the value, and each mapping that becomes empty. Returns false if there is no value.
     pub fn remove(&self, root: &mut Node) -> bool {
         root.get_mut("spec").is_some_and(|spec| remove(spec, &self.0))

@@ -6,6 +6,7 @@ pub mod backends;
 pub mod capacity;
 mod catalogue;
 mod evidence;
+mod result;
 #[cfg(test)]
 mod tests;
 
@@ -15,7 +16,7 @@ use serde::Serialize;
 
 pub(crate) use catalogue::Test;
 pub use catalogue::{Advice, Answer, Concerns};
-use catalogue::{Background, CATALOGUE, Need};
+use catalogue::{Background, CATALOGUE};
 pub(crate) use evidence::Evidence;
 
 /// The label of a need that failed a test of capacity on a saturated machine.
@@ -23,8 +24,6 @@ pub const SATURATED: &str = "Inconclusive: the machine was too small";
 
 /// The start of the label of a need that the runs cannot decide.
 pub const OPEN: &str = "Open: ";
-
-const NEEDS_LARGER_MACHINE: &str = "Open: its test needs a larger machine";
 
 /// Whether a system meets a need, the worst first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -192,164 +191,4 @@ pub(crate) fn caption() -> &'static str {
 /// Returns the fixed paragraphs that follow the caption.
 pub(crate) fn background() -> &'static [Background] {
     &CATALOGUE.background
-}
-
-impl Need {
-    fn result(&'static self, runs: &[&RunResults]) -> NeedResult {
-        let evidence = Evidence { runs, default: &self.run };
-        let not_tested = (Support::NotTested, "Not tested", String::new());
-        let (mut support, mut label, sentence) = self.on_kubernetes(evidence).unwrap_or(not_tested);
-        let brief = match support {
-            Support::Yes => self.brief.as_ref(),
-            Support::WithRemedy => self.remedy.as_ref().map(|remedy| &remedy.brief),
-            _ => None,
-        };
-        let mut result =
-            brief.and_then(|brief| self.fill(brief, evidence)).unwrap_or_else(|| sentence.clone());
-        if support == Support::NotTested {
-            result = format!("{label}.");
-        }
-        let mut sentences = vec![sentence];
-        let is_met = matches!(support, Support::Yes | Support::WithRemedy);
-        let mut design_runs = Vec::new();
-        for design in self.design.iter().filter(|_| is_met) {
-            let optional = |text: Option<&str>| evidence.fill_from(&design.test, text?);
-            let sentence = match evidence.is_met(&design.test) {
-                Some(true) => {
-                    result = optional(design.brief.as_deref()).unwrap_or(result);
-                    evidence.fill_from(&design.test, &design.yes)
-                }
-                None if evidence.is_saturated(&design.test) => {
-                    (support, label) = (Support::NotTested, SATURATED);
-                    result = optional(design.saturated.as_deref())
-                        .unwrap_or_else(|| format!("{label}."));
-                    evidence
-                        .fill_from(&design.test, &format!("{} {}", design.no, CATALOGUE.saturated))
-                }
-                Some(false) => {
-                    (support, label) = (Support::No, "Not in the recommended design");
-                    let failure = evidence.fill_from(&design.test, &design.no);
-                    result = failure.clone().unwrap_or_else(|| format!("{label}."));
-                    failure
-                }
-                None if design.missing.is_some() && evidence.run(&design.test).is_none() => {
-                    (support, label) = (Support::NotTested, NEEDS_LARGER_MACHINE);
-                    result = design.missing.clone().unwrap_or_default();
-                    continue;
-                }
-                None => continue,
-            };
-            sentences.extend(sentence);
-            design_runs.extend(design.test.run.as_deref());
-        }
-        if is_met && design_runs.len() < self.design.len() {
-            sentences.push(CATALOGUE.without_design.clone());
-        }
-        let is_decided = is_met || support == Support::No;
-        for note in self.notes.iter().filter(|_| is_decided) {
-            let applies = evidence.is_met(&note.test);
-            if applies == Some(true) {
-                sentences.extend(evidence.fill_from(&note.test, &note.says));
-            }
-            if let Some(with) = &note.with
-                && support == Support::Yes
-                && applies != Some(false)
-            {
-                (support, label) = (Support::WithRemedy, with.as_str());
-                result = note
-                    .brief
-                    .as_ref()
-                    .and_then(|brief| self.fill(brief, evidence))
-                    .unwrap_or_else(|| format!("{label}."));
-            }
-        }
-        let has_remedy = support == Support::WithRemedy && self.remedy.is_some();
-        let has_run =
-            self.baseline.as_ref().is_some_and(|baseline| evidence.is_valid(&baseline.test));
-        let no_baseline = self.no_baseline.as_deref().unwrap_or(if has_run {
-            "not decided"
-        } else {
-            "not tested"
-        });
-        let (mut baseline, baseline_text) = self
-            .on_baseline(evidence, has_remedy)
-            .unwrap_or((Support::NotTested, no_baseline.to_owned()));
-        if label == NEEDS_LARGER_MACHINE {
-            // PostgreSQL has passed only the same short test.
-            baseline = Support::NotTested;
-        }
-        let advice =
-            self.advice.as_ref().filter(|_| matches!(support, Support::Yes | Support::WithRemedy));
-        if let Some(open) = self.open.as_ref().filter(|_| is_decided) {
-            (support, label, baseline) =
-                (Support::NotTested, open.label.as_str(), Support::NotTested);
-            sentences.push(open.says.clone());
-            result = self.fill(&open.brief, evidence).unwrap_or_else(|| format!("{label}."));
-        }
-        let remedy = self.remedy.as_ref().filter(|_| support == Support::WithRemedy);
-        let baseline_label = match self.baseline.as_ref().and_then(|test| test.only.as_deref()) {
-            Some(only) if baseline == Support::Yes => only,
-            _ => baseline.words(),
-        };
-        NeedResult {
-            id: &self.id,
-            need: &self.need,
-            short: &self.short,
-            concerns: self.concerns,
-            harm: self.harm,
-            run: evidence.run(&self.plain).map(|_| self.run.as_str()),
-            design_runs,
-            support,
-            label,
-            managed: remedy.and_then(|remedy| remedy.managed).unwrap_or(true),
-            result,
-            sentence: sentences.join(" "),
-            advice,
-            baseline,
-            baseline_label,
-            baseline_text,
-        }
-    }
-
-    fn on_kubernetes(&self, evidence: Evidence<'_>) -> Option<(Support, &str, String)> {
-        if evidence.is_met(&self.plain)? {
-            return Some((Support::Yes, "Yes", self.fill(&self.yes, evidence)?));
-        }
-        let remedy = self.remedy.as_ref().map(|remedy| (remedy, evidence.is_met(&remedy.test)));
-        Some(match remedy {
-            Some((remedy, Some(true))) => {
-                (Support::WithRemedy, &remedy.with, self.fill(&remedy.says, evidence)?)
-            }
-            Some((_, None)) => (
-                Support::NotTested,
-                "Remedy not tested",
-                "The problem occurred without a remedy.".to_owned(),
-            ),
-            _ => (Support::No, "No", self.fill(&self.no, evidence)?),
-        })
-    }
-
-    /// If Kubernetes meets the need only with a remedy, PostgreSQL cannot fail it without one.
-    fn on_baseline(&self, evidence: Evidence<'_>, has_remedy: bool) -> Option<(Support, String)> {
-        let baseline = self.baseline.as_ref()?;
-        if evidence.is_met(&baseline.test)? {
-            return Some((Support::Yes, self.fill(&baseline.yes, evidence)?));
-        }
-        let failed = self.fill(&baseline.no, evidence)?;
-        let remedy = baseline.remedy.as_ref();
-        Some(match remedy.and_then(|remedy| Some((remedy, evidence.is_met(&remedy.test)?))) {
-            Some((remedy, true)) => (Support::WithRemedy, self.fill(&remedy.says, evidence)?),
-            None if has_remedy => (Support::NotTested, format!("{failed}; remedy not tested")),
-            _ => (Support::No, failed),
-        })
-    }
-
-    fn fill(&self, sentence: &str, evidence: Evidence<'_>) -> Option<String> {
-        evidence.fill(sentence, |arm| match arm {
-            "plain" => Some(&self.plain),
-            "remedy" => Some(&self.remedy.as_ref()?.test),
-            "baseline" => Some(&self.baseline.as_ref()?.test),
-            _ => None,
-        })
-    }
 }

@@ -8,6 +8,7 @@ use kab_evidence::record::{RunState, Verdict};
 
 use super::backends::Backends;
 use super::capacity::Capacity;
+use super::catalogue::Need;
 use super::catalogue::Test;
 use super::*;
 use crate::publish::RunData;
@@ -168,7 +169,7 @@ fn a_load_that_the_design_has_not_carried_is_open() {
     assert_eq!(row(need("subscribers"), &runs).support, Support::Yes);
     runs.retain(|run| run.name != "design-subscribers");
     let NeedResult { label, baseline, .. } = row(need("subscribers"), &runs);
-    assert_eq!((label, baseline), (NEEDS_LARGER_MACHINE, Support::NotTested));
+    assert_eq!((label, baseline), ("Open: its test needs a larger machine", Support::NotTested));
 }
 
 #[test]

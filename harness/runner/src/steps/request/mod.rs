@@ -3,10 +3,9 @@
 
 mod objects;
 mod pages;
+mod sender;
 
-use std::cell::{Cell, OnceCell};
-use std::hash::{DefaultHasher, Hash, Hasher};
-use std::ops::RangeInclusive;
+use std::pin::pin;
 use std::time::Duration;
 
 use futures::stream::{FuturesUnordered, StreamExt};
@@ -14,19 +13,19 @@ use kab_cluster::client::{connect, connect_anonymously, connect_at};
 use kab_evidence::attempt::{AttemptRecord, Selected};
 use kab_evidence::clock::Mono;
 use kab_evidence::credentials::registered;
-use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::RequestResults;
-use kab_scenario::model::{CopyChoice, Identity, Method, SingleRequest, Via, fill_placeholders};
+use kab_scenario::model::{Identity, Method, SingleRequest, Via, fill_placeholders};
 use kube::Client;
 use serde_json::Value;
 
-use super::{StepError, deletes};
+use super::StepError;
 use crate::api::{self, HttpRequest, HttpResponse, send, send_and_stall, send_truncated};
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
 use crate::sync::locked;
 use crate::system::System;
 use crate::workload::Workload;
+use sender::Sender;
 
 /// The pause between polls with `until`.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -45,132 +44,19 @@ pub async fn run(
     is_alone: impl Fn() -> bool,
 ) -> Result<RequestResults, StepError> {
     let client = client(step, cluster, system).await?;
-    let namespace = system.namespace().await;
-    let file = JsonlWriter::append_to(&recorder.folder.attempts_path())?;
-    let filler = "x".repeat(step.filler.map_or(0, |size| usize::try_from(size.get()).unwrap_or(0)));
-    let copies = locked(&workload.copies).clone().zip(step.copies);
-    let items = step.items_of.as_ref().map(|list| objects::listed(list, workload)).transpose()?;
-    let repeat = match (&copies, &items) {
-        (Some((all, CopyChoice::Each)), _) => all.end() - all.start() + 1,
-        (_, Some(items)) => u32::try_from(items.len()).unwrap_or(u32::MAX),
-        _ => step.repeat,
-    };
-
-    let start = Mono::now();
-    let gave_up = Cell::new(0);
-    let send_one = async |(number, turn): (u32, u32), due: Option<Mono>, after: Duration| {
-        if !after.is_zero() {
-            tokio::time::sleep(after).await;
-        }
-        let i = match &copies {
-            Some((all, CopyChoice::Each)) => all.start() + number,
-            Some((all, CopyChoice::Random)) => random(all, (workload.seed, name, number)),
-            None => number,
-        };
-        let item = items.as_ref().and_then(|items| items.get(number as usize));
-        let missing_field = OnceCell::new();
-        let resolve = |word: &str| match word {
-            "i" => Some(item.and_then(objects::name).unwrap_or_else(|| i.to_string())),
-            "turn" => Some(turn.to_string()),
-            "filler" => Some(filler.clone()),
-            word => match item.zip(step.item_field(word)) {
-                Some((item, path)) => objects::field(item, path).or_else(|| {
-                    missing_field.get_or_init(|| path.to_owned());
-                    None
-                }),
-                None => workload
-                    .placeholder(&selection_key(word, step.paired.then_some(number)), &namespace),
-            },
-        };
-        let mut request = build_request(step, resolve);
-        if let Some(path) = &step.body_from {
-            let object = objects::read(&fill_placeholders(path, resolve), &client, step).await?;
-            request = objects::as_body(object, request, step);
-        } else if let Some(item) = item
-            && step.sends_items()
-        {
-            request = objects::as_body(item.clone(), request, step);
-        }
-        let earlier = step.until.as_ref().and_then(|until| until.other_than.as_ref());
-        let earlier = earlier.map(|text| fill_placeholders(text, resolve));
-        if let Some(field) = missing_field.into_inner() {
-            let object = item.and_then(objects::name).unwrap_or_default();
-            return Err(StepError::NoField { object, field });
-        }
-        // With `until`, the response time includes all polls.
-        let due = due.or_else(|| step.until.as_ref().map(|_| Mono::now()));
-        let (response, is_awaited) =
-            send_until(&client, &request, step, earlier.as_deref()).await?;
-        deletes::note(&request, &response, system, workload);
-        objects::keep_list(name, &response, workload);
-        // Later steps get the value itself, also if it is a credential that the record lacks.
-        let selected = select(step, &request, &response);
-        let text = selected.as_ref().and_then(api::as_text);
-        let record =
-            AttemptRecord { is_awaited, ..record(name, step, &request, &response, selected, due) };
-        gave_up.set(gave_up.get() + u32::from(is_awaited == Some(false)));
-        file.append(record.clone());
-        if let Some(text) = text {
-            locked(&workload.selected).insert(selection_key(name, Some(number)), text);
-        }
-        Ok::<_, StepError>((number, record))
-    };
-    let mut last: Option<(u32, AttemptRecord)> = None;
-    let mut begun = 0u32;
-    let mut in_flight = FuturesUnordered::new();
-    let within = step.within.map_or(Duration::MAX, |within| within.duration());
-    for number in 0..repeat {
-        // The first request is always sent.
-        if number > 0 && Mono::now().since(start) >= within {
-            break;
-        }
-        let due = step.rate.map(|rate| {
-            let after = f64::from(number) / rate.per_second();
-            start.plus(Duration::try_from_secs_f64(after).unwrap_or(Duration::MAX))
-        });
-        let limit = if due.is_some() { MAX_IN_FLIGHT } else { step.in_flight as usize };
-        let until = async move {
-            match due {
-                Some(due) => tokio::time::sleep(due.since(Mono::now())).await,
-                // Any sleep lasts until the timer's next millisecond. That staggers the start of the parallel
-                // requests, but would limit the later ones to 1,000 per second.
-                None if number < step.in_flight => tokio::time::sleep(Duration::ZERO).await,
-                None => {}
-            }
-        };
-        tokio::pin!(until);
-        loop {
-            tokio::select! {
-                () = &mut until, if in_flight.len() < limit => break,
-                Some(finished) = in_flight.next() => keep_last(&mut last, finished?),
-            }
-        }
-        if is_slower(step, last.as_ref()) || number > 0 && step.while_others_run && is_alone() {
-            break;
-        }
-        in_flight.push(send_one((number, 0), due, Duration::ZERO));
-        if let Some(after) = step.twice.map(|after| after.duration()) {
-            let due = due.map(|due| due.plus(after));
-            in_flight.push(send_one((number, 1), due, after));
-            begun += 1;
-        }
-        begun += 1;
-    }
-    while let Some(finished) = in_flight.next().await {
-        keep_last(&mut last, finished?);
-    }
-    drop(in_flight);
-    file.finish()?;
-    let Some((number, last)) = last else {
+    let sender = Sender::new(name, step, client, system, workload, recorder).await?;
+    let sent = send_all(&sender, step, is_alone).await?;
+    sender.finish()?;
+    let Some((number, last)) = sent.last else {
         recorder.notice(&format!("{name}: the list is empty, so kab sent no request"));
         return Ok(RequestResults { attempts: Some(0), ..RequestResults::default() });
     };
     print_outcome(name, &last, recorder);
     if let Some(until) = &step.until
-        && gave_up.get() > 0
+        && sent.gave_up > 0
     {
-        let requests = if begun > 1 {
-            format!(" for {} of {begun} requests", gave_up.get())
+        let requests = if sent.count > 1 {
+            format!(" for {} of {} requests", sent.gave_up, sent.count)
         } else {
             String::new()
         };
@@ -184,7 +70,7 @@ pub async fn run(
         selected.insert(name.to_owned(), text);
     }
     Ok(RequestResults {
-        attempts: Some(begun.into()),
+        attempts: Some(sent.count.into()),
         class: last.class.name().to_owned(),
         milliseconds: last.done.since(last.sent).as_secs_f64() * 1e3,
         bytes: last.bytes_in,
@@ -193,24 +79,80 @@ pub async fn run(
     })
 }
 
-/// One of `numbers`, each equally likely; the same one for the same `seed`.
-fn random(numbers: &RangeInclusive<u32>, seed: impl Hash) -> u32 {
-    let mut hasher = DefaultHasher::new();
-    seed.hash(&mut hasher);
-    let count = u64::from(numbers.end() - numbers.start()) + 1;
-    numbers.start() + u32::try_from(hasher.finish() % count).unwrap_or_default()
+/// The requests of a step that have ended.
+#[derive(Default)]
+struct Sent {
+    count: u32,
+    /// Those whose `until` was not met.
+    gave_up: u32,
+    /// The request with the highest number, regardless of the order of completion.
+    last: Option<(u32, AttemptRecord)>,
 }
 
-/// Whether `last` took longer than the step allows.
-fn is_slower(step: &SingleRequest, last: Option<&(u32, AttemptRecord)>) -> bool {
-    let took = last.map(|(_, last)| last.done.since(last.sent));
-    took.zip(step.until_slower).is_some_and(|(took, limit)| took > limit.duration())
+impl Sent {
+    fn add(&mut self, (number, record): (u32, AttemptRecord)) {
+        self.count += 1;
+        self.gave_up += u32::from(record.is_awaited == Some(false));
+        if self.last.as_ref().is_none_or(|(highest, _)| *highest < number) {
+            self.last = Some((number, record));
+        }
+    }
+
+    fn last_is_slower_than(&self, limit: Duration) -> bool {
+        self.last.as_ref().is_some_and(|(_, last)| last.done.since(last.sent) > limit)
+    }
 }
 
-/// Keeps the request with the highest number, regardless of the order of completion.
-fn keep_last(last: &mut Option<(u32, AttemptRecord)>, finished: (u32, AttemptRecord)) {
-    if last.as_ref().is_none_or(|(number, _)| *number < finished.0) {
-        *last = Some(finished);
+/// Starts each request when it is due and when fewer than the limit are in flight, and awaits all responses.
+async fn send_all(
+    sender: &Sender<'_>,
+    step: &SingleRequest,
+    is_alone: impl Fn() -> bool,
+) -> Result<Sent, StepError> {
+    let start = Mono::now();
+    let within = step.within.map_or(Duration::MAX, |within| within.duration());
+    let limit = if step.rate.is_some() { MAX_IN_FLIGHT } else { step.in_flight as usize };
+    let mut sent = Sent::default();
+    let mut in_flight = FuturesUnordered::new();
+    for number in 0..sender.count() {
+        let is_first = number == 0;
+        if !is_first && Mono::now().since(start) >= within {
+            break;
+        }
+        let due = step.rate.map(|rate| {
+            let after = f64::from(number) / rate.per_second();
+            start.plus(Duration::try_from_secs_f64(after).unwrap_or(Duration::MAX))
+        });
+        let mut pause = pin!(pause_before(number, due, step));
+        loop {
+            tokio::select! {
+                () = &mut pause, if in_flight.len() < limit => break,
+                Some(finished) = in_flight.next() => sent.add(finished?),
+            }
+        }
+        let is_too_slow =
+            step.until_slower.is_some_and(|limit| sent.last_is_slower_than(limit.duration()));
+        if is_too_slow || (!is_first && step.while_others_run && is_alone()) {
+            break;
+        }
+        in_flight.push(sender.send(number, None, due));
+        if let Some(delay) = step.twice {
+            in_flight.push(sender.send(number, Some(delay.duration()), due));
+        }
+    }
+    while let Some(finished) = in_flight.next().await {
+        sent.add(finished?);
+    }
+    Ok(sent)
+}
+
+async fn pause_before(number: u32, due: Option<Mono>, step: &SingleRequest) {
+    if let Some(due) = due {
+        tokio::time::sleep(due.since(Mono::now())).await;
+    } else if number < step.in_flight {
+        // Any sleep lasts until the timer's next millisecond. That staggers the start of the parallel
+        // requests, but would limit the later ones to 1,000 per second.
+        tokio::time::sleep(Duration::ZERO).await;
     }
 }
 
@@ -392,12 +334,6 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-
-    #[test]
-    fn random_numbers_reach_every_copy_and_no_other() {
-        let found: std::collections::BTreeSet<_> = (0..500).map(|n| random(&(5..=9), n)).collect();
-        assert!(found.into_iter().eq(5..=9));
-    }
 
     #[test]
     fn only_paired_requests_have_their_own_values_and_all_share_the_namespace() {

@@ -8,7 +8,7 @@ use plotters::prelude::*;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
 
 use super::scale::{Axis, Scale};
-use super::svg::{Canvas, SUBPIXELS, canvas, set_hover};
+use super::svg::{Canvas, SUBPIXELS, Svg, canvas};
 use super::{BAD, Drawing, FaultWindow, GRID, MUTED, Paint, Size};
 
 /// `(x, y)` in axis units.
@@ -21,8 +21,8 @@ pub(super) const MARGINS: [i32; 4] = [30, 28, 46, 62];
 pub(super) struct Frame<'a> {
     pub x: Range<f64>,
     pub y: Range<f64>,
-    chart: ChartContext<'a, SVGBackend<'a>, Cartesian2d<Axis, Axis>>,
-    canvas: Canvas<'a>,
+    chart: ChartContext<'a, Svg, Cartesian2d<Axis, Axis>>,
+    canvas: Canvas,
 }
 
 /// Draws the grid and both axes with their titles, and then runs `draw`.
@@ -35,7 +35,7 @@ pub(super) fn chart(
 ) -> Drawing {
     let [top, right, bottom, left] = margins.map(|margin| margin * SUBPIXELS);
     canvas(size, |canvas| {
-        let mut builder = ChartBuilder::on(canvas);
+        let mut builder = ChartBuilder::on(&canvas.area);
         builder
             .margin_top(top)
             .margin_right(right)
@@ -73,16 +73,16 @@ pub(super) fn font(paint: Paint, anchor: HPos, style: FontStyle) -> TextStyle<'s
     TextStyle { font, color: paint.to_backend_color(), pos: Pos::new(anchor, VPos::Center) }
 }
 
-impl<'a> Frame<'a> {
+impl Frame<'_> {
     /// Draws `series` with the tooltip `hover`.
     pub fn series<E>(&mut self, series: impl IntoIterator<Item = E>, hover: &str)
     where
-        E: Drawable<SVGBackend<'a>>,
+        E: Drawable<Svg>,
         for<'e> &'e E: PointCollection<'e, Position>,
     {
-        set_hover(&self.canvas, hover);
+        self.canvas.set_hover(hover);
         let _ = self.chart.draw_series::<_, E, E, _>(series);
-        set_hover(&self.canvas, "");
+        self.canvas.set_hover("");
     }
 
     pub fn line(&mut self, points: &[Position], paint: Paint, width: u32, hover: &str) {
@@ -131,7 +131,7 @@ impl<'a> Frame<'a> {
         let (x, y) = self.chart.backend_coord(&at);
         if !text.is_empty() {
             let style = font(paint, anchor, FontStyle::Normal);
-            let _ = self.canvas.draw_text(
+            let _ = self.canvas.area.draw_text(
                 text,
                 &style,
                 (x + offset.0 * SUBPIXELS, y + offset.1 * SUBPIXELS),

@@ -4,15 +4,6 @@ use std::fmt::Write as _;
 
 pub(super) type Point = (i32, i32);
 
-/// Parses points such as `1,2 3,4`.
-pub(super) fn parse_points(text: &str) -> Option<Vec<Point>> {
-    let parse = |point: &str| {
-        let (x, y) = point.split_once(',')?;
-        Some((x.parse().ok()?, y.parse().ok()?))
-    };
-    text.split_whitespace().map(parse).collect()
-}
-
 /// A line whose points are all equal has no length. With round caps, it shows as a dot.
 pub(super) fn data<'a>(lines: impl Iterator<Item = &'a [Point]>) -> String {
     let mut data = String::new();
@@ -65,8 +56,14 @@ fn write_pair(data: &mut String, command: char, (x, y): Point) {
 mod tests {
     use super::*;
 
+    /// Parses points such as `1,2 3,4`.
+    fn parse_points(text: &str) -> Vec<Point> {
+        let points = text.split_whitespace().map(|point| point.split_once(',').unwrap());
+        points.map(|(x, y)| (x.parse().unwrap(), y.parse().unwrap())).collect()
+    }
+
     fn of(lines: &[&str]) -> String {
-        let lines: Vec<_> = lines.iter().map(|line| parse_points(line).unwrap()).collect();
+        let lines: Vec<_> = lines.iter().map(|line| parse_points(line)).collect();
         data(lines.iter().map(Vec::as_slice))
     }
 

@@ -160,19 +160,23 @@ impl Sheet {
                             _ => HPos::Center,
                         };
                         let style = if span.is_bold { FontStyle::Bold } else { FontStyle::Normal };
-                        canvas.draw_text(&span.text, &font(span.paint, anchor, style), point(at))
+                        canvas.area.draw_text(
+                            &span.text,
+                            &font(span.paint, anchor, style),
+                            point(at),
+                        )
                     }
                     Shape::Line(points, paint, width) => {
                         let points: Vec<_> = points.iter().map(point).collect();
                         let width = fine(*width).unsigned_abs().max(1);
-                        canvas.draw(&PathElement::new(points, paint.stroke_width(width)))
+                        canvas.area.draw(&PathElement::new(points, paint.stroke_width(width)))
                     }
                     Shape::Dot(at, paint, radius) => {
-                        canvas.draw(&Circle::new(point(at), fine(*radius), paint.filled()))
+                        canvas.area.draw(&Circle::new(point(at), fine(*radius), paint.filled()))
                     }
-                    Shape::Area(corners, paint) => {
-                        canvas.draw(&Rectangle::new(corners.each_ref().map(point), paint.filled()))
-                    }
+                    Shape::Area(corners, paint) => canvas
+                        .area
+                        .draw(&Rectangle::new(corners.each_ref().map(point), paint.filled())),
                 };
             }
         })

@@ -1,41 +1,62 @@
-//! Post-processes plotters' SVG: adds CSS colour variables and tooltips, which plotters lacks, and minifies it.
+//! The backend on which plotters draws. Its SVG has the page's colour variables and tooltips, which that of plotters
+//! lacks, and is much smaller.
 //!
-//! A colour passes through plotters as an index into [`VARIABLES`], a hover value as a text in the
-//! font [`HOVER`]. plotters escapes all texts, so each `<` and `"` in its output is markup.
+//! A colour passes through plotters as an index into [`VARIABLES`].
+
+use std::cell::RefCell;
+use std::convert::Infallible;
+use std::rc::Rc;
 
 use plotters::coord::Shift;
-use plotters::prelude::*;
+use plotters::prelude::DrawingArea;
+use plotters_backend::text_anchor::{HPos, VPos};
+use plotters_backend::{
+    BackendColor, BackendStyle, BackendTextStyle, DrawingBackend, DrawingErrorKind, FontStyle,
+};
 
-use super::path::{self, Point, parse_points};
+use super::path::{self, Point};
 use super::{Drawing, Size, VARIABLES};
 
 /// Drawing units per pixel. plotters has only integer coordinates, which would make curves jagged.
 pub(super) const SUBPIXELS: i32 = 4;
 
-/// A text in this font is the hover value of all shapes up to the next such text.
-const HOVER: &str = "hover";
+#[derive(Clone)]
+pub(super) struct Canvas {
+    pub area: DrawingArea<Svg, Shift>,
+    svg: Rc<RefCell<Svg>>,
+}
 
-pub(super) type Canvas<'a> = DrawingArea<SVGBackend<'a>, Shift>;
+impl Canvas {
+    /// Sets the tooltip of the shapes that are drawn next. An empty value clears it.
+    pub fn set_hover(&self, value: &str) {
+        let text = as_xml(value);
+        self.svg.borrow_mut().title =
+            if text.is_empty() { text } else { format!("<title>{text}</title>") };
+    }
+}
 
-/// Runs `draw` on an empty canvas. Drawing into a String cannot fail, so charts ignore plotters' results.
-pub(super) fn canvas(size: Size, draw: impl FnOnce(&Canvas<'_>)) -> Drawing {
-    let (mut svg, fine) = (String::new(), SUBPIXELS.unsigned_abs());
-    let Size { width, height } = size;
-    draw(&SVGBackend::with_string(&mut svg, (width * fine, height * fine)).into_drawing_area());
-    let (scale, font, shapes) =
-        (1.0 / f64::from(SUBPIXELS), 13 * SUBPIXELS, minified(&elements(&svg)));
+/// Runs `draw` on an empty canvas. Drawing cannot fail, so charts ignore plotters' results.
+pub(super) fn canvas(size: Size, draw: impl FnOnce(&Canvas)) -> Drawing {
+    let svg = Rc::new(RefCell::new(Svg { size, title: String::new(), elements: Vec::new() }));
+    draw(&Canvas { area: (&svg).into(), svg: svg.clone() });
+    let scale = 1.0 / f64::from(SUBPIXELS);
+    let font = 13 * SUBPIXELS;
+    let shapes = minified(&svg.borrow().elements);
     let content =
         format!(r#"<g transform="scale({scale})" font-size="{font}" fill="none">{shapes}</g>"#);
-    Drawing { width, height, content }
+    Drawing { width: size.width, height: size.height, content }
 }
 
-/// Sets the tooltip of the shapes that are drawn next. An empty value clears it.
-pub(super) fn set_hover(canvas: &Canvas<'_>, value: &str) {
-    let _ = canvas.draw_text(value, &(HOVER, 1).into_font().into(), (0, 0));
+pub(super) struct Svg {
+    size: Size,
+    /// The tooltip of the next elements, as markup.
+    title: String,
+    elements: Vec<Element>,
 }
 
-struct Element<'a> {
-    tag: &'a str,
+#[derive(Default)]
+struct Element {
+    tag: &'static str,
     /// Attributes that a group can hold.
     style: String,
     /// The other attributes. A path uses `points` instead.
@@ -44,62 +65,145 @@ struct Element<'a> {
     content: String,
 }
 
-/// Parses plotters' output, resolves colours and tooltips, and converts lines and plain dots to paths.
-fn elements(svg: &str) -> Vec<Element<'_>> {
-    let mut hover = String::new();
-    let elements = svg.split('<').filter_map(|markup| {
-        let (head, text) = markup.split_once('>')?;
-        let (tag, attributes) = head.split_once(' ')?;
-        let attributes = parse_attributes(attributes);
-        let get = |key: &str| Some(attributes.iter().find(|(name, _)| *name == key)?.1);
-        let keep = |keys: &[&str]| -> String {
-            keys.iter().filter_map(|key| Some(format!(r#" {key}="{}""#, get(key)?))).collect()
-        };
-        let not_xml = |c: char| c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}');
-        let text = text.trim().replace(not_xml, " ");
-        if get("font-family") == Some(HOVER) {
-            hover = if text.is_empty() { text } else { format!("<title>{text}</title>") };
-            return None;
+type Drawn = Result<(), DrawingErrorKind<Infallible>>;
+
+impl Svg {
+    /// Adds `element` with its colour and the tooltip, unless it is transparent.
+    fn add(&mut self, mut element: Element, colour: BackendColor) -> Drawn {
+        if let Some(variable) = VARIABLES.get(usize::from(colour.rgb.2))
+            && colour.alpha > 0.0
+        {
+            let paint = if element.tag == "path" { "stroke" } else { "fill" };
+            element.style = format!(r#" {paint}="var(--{variable})"{}"#, element.style);
+            if colour.alpha < 1.0 {
+                element.style += &format!(r#" {paint}-opacity="{}""#, colour.alpha);
+            }
+            element.content += &self.title;
+            self.elements.push(element);
         }
-        let colour = ["fill", "stroke"].iter().find_map(|key| get(key)?.strip_prefix('#'))?;
-        let variable = VARIABLES.get(usize::from_str_radix(colour, 16).ok()?)?;
-        let point = |x: &str, y: &str| Some((get(x)?.parse().ok()?, get(y)?.parse().ok()?));
-        let (tag, points, more) = match tag {
-            "polyline" => ("path", parse_points(get("points")?)?, keep(&["stroke-width"])),
-            "line" => {
-                ("path", vec![point("x1", "y1")?, point("x2", "y2")?], keep(&["stroke-width"]))
-            }
-            "circle" if hover.is_empty() => {
-                let width = 2 * get("r")?.parse::<u32>().ok()?;
-                let round = format!(r#" stroke-width="{width}" stroke-linecap="round""#);
-                ("path", vec![point("cx", "cy")?; 2], round)
-            }
-            _ => (tag, Vec::new(), keep(&["text-anchor", "font-weight"])),
-        };
-        let geometry = keep(&["x", "y", "dy", "width", "height", "cx", "cy", "r", "points"]);
-        let paint = if tag == "path" { "stroke" } else { "fill" };
-        let mut style = format!(r#" {paint}="var(--{variable})"{more}"#);
-        style.extend(
-            get("opacity").filter(|o| *o != "1").map(|o| format!(r#" {paint}-opacity="{o}""#)),
-        );
-        Some(Element { tag, style, geometry, points, content: text + &hover })
-    });
-    elements.collect()
+        Ok(())
+    }
+
+    fn add_shape(&mut self, tag: &'static str, geometry: String, colour: BackendColor) -> Drawn {
+        self.add(Element { tag, geometry, ..Element::default() }, colour)
+    }
 }
 
-/// Splits `a="1" b="2"` into names and values.
-fn parse_attributes(text: &str) -> Vec<(&str, &str)> {
-    let mut parts = text.split('"');
-    let mut attributes = Vec::new();
-    while let (Some(name), Some(value)) = (parts.next(), parts.next()) {
-        attributes.push((name.strip_suffix("=").unwrap_or(name).trim_ascii(), value.trim_ascii()));
+/// Rectangles and circles are always filled, because no chart has an outline.
+impl DrawingBackend for Svg {
+    type ErrorType = Infallible;
+
+    fn get_size(&self) -> (u32, u32) {
+        let fine = SUBPIXELS.unsigned_abs();
+        (self.size.width * fine, self.size.height * fine)
     }
-    attributes
+
+    fn ensure_prepared(&mut self) -> Drawn {
+        Ok(())
+    }
+
+    fn present(&mut self) -> Drawn {
+        Ok(())
+    }
+
+    fn draw_pixel(&mut self, (x, y): Point, colour: BackendColor) -> Drawn {
+        self.draw_rect((x, y), (x + 1, y + 1), &colour, true)
+    }
+
+    fn draw_line<S: BackendStyle>(&mut self, from: Point, to: Point, style: &S) -> Drawn {
+        self.draw_path([from, to], style)
+    }
+
+    fn draw_path<S: BackendStyle, I: IntoIterator<Item = Point>>(
+        &mut self,
+        points: I,
+        style: &S,
+    ) -> Drawn {
+        let line = Element {
+            tag: "path",
+            style: format!(r#" stroke-width="{}""#, style.stroke_width()),
+            points: points.into_iter().collect(),
+            ..Element::default()
+        };
+        self.add(line, style.color())
+    }
+
+    fn draw_rect<S: BackendStyle>(
+        &mut self,
+        (x, y): Point,
+        end: Point,
+        style: &S,
+        _: bool,
+    ) -> Drawn {
+        let width = end.0.saturating_sub(x);
+        let height = end.1.saturating_sub(y);
+        let geometry = format!(r#" x="{x}" y="{y}" width="{width}" height="{height}""#);
+        self.add_shape("rect", geometry, style.color())
+    }
+
+    fn draw_circle<S: BackendStyle>(
+        &mut self,
+        (x, y): Point,
+        radius: u32,
+        style: &S,
+        _: bool,
+    ) -> Drawn {
+        if !self.title.is_empty() {
+            let geometry = format!(r#" cx="{x}" cy="{y}" r="{radius}""#);
+            return self.add_shape("circle", geometry, style.color());
+        }
+        // Without a tooltip, a dot is a line of no length, so that many can share a path.
+        let dot = Element {
+            tag: "path",
+            style: format!(r#" stroke-width="{}" stroke-linecap="round""#, 2 * radius),
+            points: vec![(x, y); 2],
+            ..Element::default()
+        };
+        self.add(dot, style.color())
+    }
+
+    fn fill_polygon<S: BackendStyle, I: IntoIterator<Item = Point>>(
+        &mut self,
+        corners: I,
+        style: &S,
+    ) -> Drawn {
+        let corners: Vec<_> = corners.into_iter().map(|(x, y)| format!("{x},{y}")).collect();
+        self.add_shape("polygon", format!(r#" points="{}""#, corners.join(" ")), style.color())
+    }
+
+    fn draw_text<S: BackendTextStyle>(&mut self, text: &str, style: &S, (x, y): Point) -> Drawn {
+        let anchor = match style.anchor().h_pos {
+            HPos::Left => "start",
+            HPos::Center => "middle",
+            HPos::Right => "end",
+        };
+        let dy = match style.anchor().v_pos {
+            VPos::Top => "0.76em",
+            VPos::Center => "0.5ex",
+            VPos::Bottom => "-0.5ex",
+        };
+        let weight =
+            if matches!(style.style(), FontStyle::Bold) { r#" font-weight="bold""# } else { "" };
+        let label = Element {
+            tag: "text",
+            style: format!(r#" text-anchor="{anchor}"{weight}"#),
+            geometry: format!(r#" x="{x}" y="{y}" dy="{dy}""#),
+            content: as_xml(text),
+            ..Element::default()
+        };
+        self.add(label, style.color())
+    }
+}
+
+/// Escapes `text`, and replaces the characters that XML cannot contain.
+fn as_xml(text: &str) -> String {
+    let is_forbidden = |c: char| c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}');
+    quick_xml::escape::escape(text.trim().replace(is_forbidden, " ")).into_owned()
 }
 
 /// Serializes `elements`. Consecutive ones with the same style share a group, and their lines and dots share a path.
-fn minified(elements: &[Element<'_>]) -> String {
-    let write = |run: &[Element<'_>], style: &str| {
+fn minified(elements: &[Element]) -> String {
+    let write = |run: &[Element], style: &str| {
         let Element { tag, content, geometry, .. } = &run[0];
         let geometry = if *tag == "path" {
             format!(r#" d="{}""#, path::data(run.iter().map(|element| element.points.as_slice())))

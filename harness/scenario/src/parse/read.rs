@@ -4,7 +4,6 @@
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::string::FromUtf8Error;
 
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
@@ -63,40 +62,19 @@ fn read_up_to(path: &Path, max_bytes: u64, help: &str) -> Result<String, Problem
         )
         .help(help));
     }
-    let text = match decode(bytes) {
-        Ok(text) => text,
-        Err(e) => {
-            let (good, bad) = e.as_bytes().split_at(e.utf8_error().valid_up_to());
-            let good = String::from_utf8_lossy(good).into_owned();
-            let at = find_control_char(&good).unwrap_or(good.len());
-            let rest = String::from_utf8_lossy(&bad[..bad.len().min(40)]);
-            return Err(binary_file(&name, &format!("{good}{rest}"), at));
-        }
-    };
-    find_control_char(&text).map_or(Ok(()), |at| Err(binary_file(&name, &text, at)))?;
-    Ok(text)
-}
-
-/// The text of `bytes`, without its byte order mark.
-fn decode(mut bytes: Vec<u8>) -> Result<String, FromUtf8Error> {
-    let utf16 = |units: &[u8], unit: fn([u8; 2]) -> u16| -> String {
-        // A truncated file can end with half a code unit.
-        let units = units.chunks(2).map(|two| two.try_into().map_or(0, unit));
-        // Invalid units become NUL, which the caller rejects as a control character.
-        char::decode_utf16(units).map(|found| found.unwrap_or('\0')).collect()
-    };
-    match bytes.as_slice() {
-        [0xff, 0xfe, units @ ..] => return Ok(utf16(units, u16::from_le_bytes)),
-        [0xfe, 0xff, units @ ..] => return Ok(utf16(units, u16::from_be_bytes)),
-        [0xef, 0xbb, 0xbf, ..] => drop(bytes.drain(..3)),
-        _ => {}
+    // A byte order mark selects the encoding, and is removed.
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(&bytes);
+    let is_invalid =
+        |c: char| is_forbidden(c) || (is_malformed && c == char::REPLACEMENT_CHARACTER);
+    match text.find(is_invalid) {
+        Some(at) => Err(binary_file(&name, &text, at)),
+        None => Ok(text.into_owned()),
     }
-    String::from_utf8(bytes)
 }
 
-/// Finds the first control character that YAML forbids (section 5.1).
-fn find_control_char(text: &str) -> Option<usize> {
-    text.find(|c: char| c.is_control() && !matches!(c, '\t' | '\n' | '\r' | '\u{85}'))
+/// Returns true for a control character that YAML forbids (section 5.1).
+fn is_forbidden(c: char) -> bool {
+    c.is_control() && !matches!(c, '\t' | '\n' | '\r' | '\u{85}')
 }
 
 /// Reports binary data at byte `at`, with a printable excerpt.

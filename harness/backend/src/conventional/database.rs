@@ -205,22 +205,13 @@ fn rewrite_url(
     user: Option<(&str, &str)>,
     database: &str,
 ) -> Result<String, DatabaseError> {
-    let (scheme, rest) = url.split_once("://").ok_or(DatabaseError::InvalidUrl)?;
-    let (location, options) = match rest.split_once('?') {
-        Some((location, options)) => (location, format!("?{options}")),
-        None => (rest, String::new()),
-    };
-    let (credentials, location) = location.rsplit_once('@').unwrap_or(("", location));
-    let host = location.split_once('/').map_or(location, |(host, _)| host);
-    let credentials = match user {
-        Some((user, password)) => format!("{user}:{password}@"),
-        None if credentials.is_empty() => String::new(),
-        None => format!("{credentials}@"),
-    };
-    if host.is_empty() {
-        return Err(DatabaseError::InvalidUrl);
+    let mut url = url::Url::parse(url).map_err(|_| DatabaseError::InvalidUrl)?;
+    url.set_path(database);
+    if let Some((user, password)) = user {
+        url.set_username(user).map_err(|()| DatabaseError::InvalidUrl)?;
+        url.set_password(Some(password)).map_err(|()| DatabaseError::InvalidUrl)?;
     }
-    Ok(format!("{scheme}://{credentials}{host}/{database}{options}"))
+    Ok(url.into())
 }
 
 #[cfg(test)]

@@ -3,7 +3,9 @@
 use std::fmt::Debug;
 
 use async_recursion::async_recursion as boxed;
+use backon::{ConstantBuilder, Retryable};
 use k8s_openapi::api::core::v1::Namespace;
+use kab_evidence::error::with_causes;
 use kab_evidence::id::OP_ANNOTATION;
 use kab_evidence::store::StoredEntity;
 use kube::api::{Api, DeleteParams, ListParams, ObjectMeta, Patch, PatchParams};
@@ -118,20 +120,17 @@ pub(crate) async fn await_established(client: &Client, name: &str) -> Result<(),
 /// Like [`poll_until`], but waits until `attempt` succeeds. After a timeout, reports its last error.
 pub(crate) async fn retry_until_ok<T, E: std::error::Error + Send + Sync + 'static>(
     what: String,
-    mut attempt: impl AsyncFnMut() -> Result<T, E>,
+    attempt: impl AsyncFn() -> Result<T, E>,
 ) -> Result<(), DeployError> {
     let mut last = None;
-    let polling = async {
-        while let Some(error) = attempt().await.err() {
-            last = Some(error);
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-    };
-    let ended = tokio::time::timeout(TIMEOUT, polling).await;
-    ended.map_err(|_| match last {
-        Some(error) => DeployError::StillFailing { what, source: Box::new(error) },
-        None => DeployError::Timeout { what },
-    })
+    let polling = ConstantBuilder::new().with_delay(POLL_INTERVAL).without_max_times();
+    let retried = (|| attempt()).retry(polling).notify(|error, _| last = Some(with_causes(error)));
+    let is_ok = tokio::time::timeout(TIMEOUT, retried).await.is_ok();
+    match last {
+        _ if is_ok => Ok(()),
+        Some(error) => Err(DeployError::StillFailing { what, source: error.into() }),
+        None => Err(DeployError::Timeout { what }),
+    }
 }
 
 /// Polls `condition` until it is true, for at most [`TIMEOUT`]. `what` describes it in the error.

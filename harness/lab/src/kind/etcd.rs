@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use backon::{ConstantBuilder, Retryable};
 use tokio::task::block_in_place;
 
 use super::{DATA, Kind, KindError, NodeProcess, processes};
@@ -29,7 +30,8 @@ const COPY: &str = "/var/lib/etcd.backup";
 /// Long enough for the kubelet's backoff after several restarts.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(180);
 
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const POLLING: ConstantBuilder =
+    ConstantBuilder::new().with_delay(Duration::from_millis(100)).without_max_times();
 
 impl Kind {
     /// Returns access to etcd, unless it is external.
@@ -99,13 +101,10 @@ impl Kind {
             shim.map_or(Ok(()), |shim| node.signal(shim, Action::Resume))?;
             replaced
         })?;
-        let is_back = async {
-            while etcd.status().await.is_err() {
-                tokio::time::sleep(POLL_INTERVAL).await;
-            }
-        };
-        let is_back = tokio::time::timeout(RESTART_TIMEOUT, is_back).await;
-        is_back.map_err(|_| KindError::EtcdNotBack(node.name.clone()))
+        match tokio::time::timeout(RESTART_TIMEOUT, (|| etcd.status()).retry(POLLING)).await {
+            Ok(_) => Ok(()),
+            Err(_) => Err(KindError::EtcdNotBack(node.name.clone())),
+        }
     }
 
     /// Returns the client, the process and its command line.

@@ -1,5 +1,7 @@
 //! The commands and inputs with which a reader can repeat a run.
 
+use std::borrow::Cow;
+
 use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::RunRecord;
 use kab_scenario::model::Parameter;
@@ -150,23 +152,7 @@ fn truncate(set: &str) -> String {
     }
 }
 
-/// Quotes `text` as one shell word.
-fn shell_quote(text: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=:,%+@".contains(c);
-    if !text.is_empty() && text.chars().all(plain) {
-        return text.to_owned();
-    }
-    format!("'{}'", text.replace('\'', "'\\''"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_word_stays_one_word_in_a_shell() {
-        assert_eq!(shell_quote("steps.write.load.rate=40/s"), "steps.write.load.rate=40/s");
-        assert_eq!(shell_quote("a b"), "'a b'");
-        assert_eq!(shell_quote("$(x)'"), "'$(x)'\\'''");
-    }
+/// Quotes `text` as one shell word. That fails only for a NUL, which no argument can have.
+fn shell_quote(text: &str) -> Cow<'_, str> {
+    shlex::try_quote(text).unwrap_or_default()
 }

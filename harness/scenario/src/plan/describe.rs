@@ -11,6 +11,8 @@ use crate::plan::targets::nodes;
 
 pub use kab_terms::counts::counted;
 
+const WIDTH: usize = 97;
+
 const MAX_CELLS_SHOWN: usize = 20;
 
 /// Longer `--set` arguments are truncated.
@@ -43,7 +45,7 @@ impl Plan {
     fn write(&self, out: &mut String, recorded: Option<Duration>) -> std::fmt::Result {
         let spec = &self.scenario.spec;
         writeln!(out, "{}: {}", self.scenario.metadata.name, self.scenario.metadata.summary)?;
-        writeln!(out, "\n{}", wrapped(&spec.question, ""))?;
+        writeln!(out, "\n{}", paragraph(&spec.question, ""))?;
         let total = self.cost();
         let each = counted(self.cells.len() as u64, "cell");
         match recorded {
@@ -113,7 +115,7 @@ impl Plan {
         for claim in &spec.claims {
             let control = if claim.control { " (control)" } else { "" };
             writeln!(out, "  {}{control}{}", claim.id, only(&claim.systems, &claim.arms))?;
-            writeln!(out, "{}", wrapped(&claim.statement, "    "))?;
+            writeln!(out, "{}", paragraph(&claim.statement, "    "))?;
             for (system, expected) in &claim.expect {
                 writeln!(
                     out,
@@ -278,22 +280,20 @@ fn flags(flags: &std::collections::BTreeMap<String, String>) -> String {
     flags.iter().map(|(name, value)| format!(" --{name}={value}")).collect()
 }
 
-/// Wraps `text` at 96 characters and indents each line.
-fn wrapped(text: &str, indent: &str) -> String {
-    let mut lines = vec![indent.to_owned()];
-    for word in text.split_whitespace() {
-        let line = lines.last().map_or(0, |line| line.chars().count());
-        if line + word.chars().count() > 96 && line > indent.len() {
-            lines.push(indent.to_owned());
-        }
-        if let Some(line) = lines.last_mut() {
-            if line.len() > indent.len() {
-                line.push(' ');
-            }
-            line.push_str(word);
-        }
-    }
-    lines.join("\n")
+/// Joins the lines of `text`, and wraps it again.
+fn paragraph(text: &str, indent: &str) -> String {
+    wrapped(&Vec::from_iter(text.split_whitespace()).join(" "), WIDTH, indent)
+}
+
+/// Wraps `text` only between words, so that names and options stay whole, and indents each line.
+pub fn wrapped(text: &str, width: usize, indent: &str) -> String {
+    let options = textwrap::Options::new(width)
+        .initial_indent(indent)
+        .subsequent_indent(indent)
+        .word_separator(textwrap::WordSeparator::AsciiSpace)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation)
+        .break_words(false);
+    textwrap::fill(text, options)
 }
 
 /// Writes each parameter of `spec` with its value after the `--set` arguments `sets`.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use backon::{ConstantBuilder, Retryable};
 use kab_cluster::client::connect;
 use kab_cluster::discovery::discover;
 use kab_evidence::event::EventKind;
@@ -20,7 +21,8 @@ use crate::steps::StepError;
 /// Time limit for recovery. The kubelet's crash-loop backoff alone can take five minutes.
 const TIMEOUT: Duration = Duration::from_secs(400);
 
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+pub(super) const POLLING: ConstantBuilder =
+    ConstantBuilder::new().with_delay(Duration::from_millis(50)).without_max_times();
 
 /// Uses up all free space of `disk`.
 pub(super) fn fill(disk: &Disk) -> Result<(), FaultError> {
@@ -86,18 +88,12 @@ impl Injector<'_> {
     /// has its own etcd connection, which takes seconds to reconnect.
     async fn await_all_resources(&self) -> Result<(), StepError> {
         let admin = connect(self.cluster.admin()?).await?;
-        let apis = loop {
-            match discover(&admin).await {
-                Ok(apis) => break apis,
-                Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
-            }
-        };
+        let apis =
+            (|| discover(&admin)).retry(POLLING).await.map_err(StepError::api("discovery"))?;
         let one = ListParams::default().limit(1);
         for kind in apis.supporting("list") {
             let all: Api<DynamicObject> = Api::all_with(admin.clone(), &kind.api());
-            while all.list_metadata(&one).await.is_err() {
-                tokio::time::sleep(POLL_INTERVAL).await;
-            }
+            (|| all.list_metadata(&one)).retry(POLLING).await.map_err(StepError::api("listing"))?;
         }
         Ok(())
     }

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use backon::Retryable;
 use k8s_openapi::api::core::v1::Pod;
 use kab_backend::sweep::cordon;
 use kab_backend::system::Deployed;
@@ -214,9 +215,8 @@ impl Injector<'_> {
             }
             // It may have been the API server, which the readiness check needs.
             let admin = connect(self.cluster.admin()?).await?;
-            while admin.apiserver_version().await.is_err() {
-                tokio::time::sleep(POLL_INTERVAL).await;
-            }
+            let version = (|| admin.apiserver_version()).retry(super::disk::POLLING).await;
+            version.map_err(StepError::api("reading the version of the API server"))?;
             if let Deployed::Pods(system) = &*self.system.read().await {
                 // A parallel step can kill etcd or the API server in the meantime.
                 while let Err(error) = system.await_recovery(cgroup).await {

@@ -7,21 +7,21 @@ metadata:
 # Counts and CPU time decide these scenarios, and no load has a schedule, so a busy machine only makes them slower.
 spec:
   baselineIsOptional: true
+  # These runs would decide only one row of the table of needs.
+  withoutNeeds: true
   parts:
     - title: Load
       run:
         - { scenario: quick-queries }
     - title: etcd size limits
       run:
-        # With its own name, this one run would make a table of needs with one row.
-        - { scenario: etcd-quota-brownout, as: full-etcd }
+        - { scenario: etcd-quota-brownout }
     - title: Watch storms
       run:
         - { scenario: quick-watches }
     - title: RBAC leaks
       run:
         - scenario: cluster-admin-operator
-          as: stolen-token
           set:
             - >-
               headline={what: "dangerous permissions of the stolen token, such as reading Secrets and binding roles",

@@ -29,7 +29,7 @@ pub use diagnostic::problem::{self, Problem, Problems, Style};
 pub use diagnostic::source;
 pub use expand::axis;
 pub use kab_condition as condition;
-pub use listing::{Entry, catalogue, family_summaries};
+pub use listing::{Entry, catalogue, suite_summary};
 pub use load::{Loaded, load, load_stored, load_text, parse_yaml};
 pub use measure::measured;
 pub use model::schema::{self, schema};

@@ -10,7 +10,6 @@ use crate::model::Tier;
 use crate::parse::built_in;
 use crate::parse::catalogue::stem;
 use crate::parse::read::{read, yaml_files};
-use crate::suite::FAMILIES;
 
 /// A scenario that can be run by its name.
 #[derive(Debug, Clone)]
@@ -80,10 +79,8 @@ pub fn catalogue(dir: &Path) -> Vec<Entry> {
     entries
 }
 
-/// Returns the name and the summary of the suite of each of the five families.
-pub fn family_summaries() -> impl Iterator<Item = (&'static str, String)> {
-    FAMILIES.into_iter().filter_map(|family| {
-        let (_, text) = built_in::suites().find(|(name, _)| *name == family)?;
-        Some((family, About::of_built_in(text)?.summary))
-    })
+/// Returns the summary of a built-in suite.
+pub fn suite_summary(suite: &str) -> Option<String> {
+    let (_, text) = built_in::suites().find(|(name, _)| *name == suite)?;
+    Some(About::of_built_in(text)?.summary)
 }

@@ -248,7 +248,7 @@ pub(crate) fn suggest_suite(unknown: &str) -> Option<String> {
     let (names, unknown) = (suites(Path::new(FOLDER)), unknown.to_lowercase());
     let words = unknown.split(['-', '_', ' ']).filter(|word| word.len() >= 4);
     let found = words.filter_map(|word| names.iter().find(|name| name.starts_with(word))).next()?;
-    Some(format!("did you mean `{PREFIX}{found}`?"))
+    Some(format!("{PREFIX}{found}"))
 }
 
 /// Resolves a scenario path relative to the suite `file`. Plain names are unchanged.

@@ -231,7 +231,7 @@ fn an_unknown_name_suggests_its_family() {
         ("watch-storms", "`watch-storm`"),
     ] {
         let error = kab_scenario::load(name, &[]).unwrap_err().render(kab_scenario::Style::Plain);
-        assert!(error.contains(&format!("did you mean {meant}?")), "{error}");
+        assert!(error.contains(&format!("did you mean {meant}, ")), "{error}");
     }
 }
 

@@ -35,6 +35,10 @@ Examples:
   kab report reports/fast
   kab compare reports/slow reports/fast
 
+Test your own CRD:
+  kab init crd.yaml --sample object.yaml --out test.yaml
+  kab run suite:your-crd --crd test.yaml --set objects=2000
+
 Exit codes:
   0    all claims pass, or find only the problems that the scenario intends
   1    a test found a problem, a claim differs from its `expect`, or --fail-on has found something
@@ -55,7 +59,7 @@ pub struct Cli {
 /// The subcommands. Hidden ones are started only by kab itself.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// List the scenarios.
+    /// List the suites to start with, and all scenarios.
     List(List),
     /// Write a scenario for your CRD.
     Init(Init),

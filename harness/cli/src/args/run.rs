@@ -13,7 +13,7 @@ pub struct List {
     /// List the scenarios in this folder [default: ./scenarios and the built-in ones]
     #[arg(long, value_name = "DIR")]
     pub scenarios: Option<PathBuf>,
-    /// Print JSON instead of a table.
+    /// Print the scenarios as JSON.
     #[arg(long)]
     pub json: bool,
 }

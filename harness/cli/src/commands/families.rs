@@ -1,4 +1,4 @@
-//! Groups the scenarios by family, for `kab list` in a terminal and for `scenarios/README.md`.
+//! Groups the scenarios by family, for `kab list` and for `scenarios/README.md`.
 //!
 //! A scenario's family is its part of `suite:nightly`, or else the first other suite that runs it.
 
@@ -17,13 +17,17 @@ pub(super) struct Family<'a> {
 
 pub(super) struct Member<'a> {
     pub entry: &'a Entry,
-    /// Such as `2 min`; empty if no run is published.
-    pub duration: String,
-    /// The names of all suites that run it.
-    pub suites: String,
+    /// `None` if no run is published.
+    pub minutes: Option<u64>,
 }
 
-pub(super) fn families<'a>(folder: &Path, entries: &'a [Entry]) -> Vec<Family<'a>> {
+/// Returns the duration of a whole suite, if it is published.
+pub(super) fn suite_minutes(suite: &str) -> Option<u64> {
+    minutes(suite, list_suite(suite).ok()?.iter().map(|run| run.name.as_str()))
+}
+
+/// Returns each suite with its runs, the five families and the night first.
+fn all_suites(folder: &Path) -> Vec<(String, Vec<Listed>)> {
     let mut all: Vec<(String, Vec<Listed>)> = suites(folder)
         .into_iter()
         .filter_map(|name| Some((name.clone(), list_suite(&name).ok()?)))
@@ -31,6 +35,10 @@ pub(super) fn families<'a>(folder: &Path, entries: &'a [Entry]) -> Vec<Family<'a
     all.sort_by_key(|(name, _)| {
         FAMILIES.iter().chain(&[NIGHTLY]).position(|first| first == name).unwrap_or(usize::MAX)
     });
+    all
+}
+
+pub(super) fn families<'a>(folder: &Path, entries: &'a [Entry]) -> Vec<Family<'a>> {
     let mut families: Vec<Family<'a>> = Vec::new();
     let mut add = |heading: String, duration: Option<u64>, entry: &'a Entry| {
         if families
@@ -40,26 +48,20 @@ pub(super) fn families<'a>(folder: &Path, entries: &'a [Entry]) -> Vec<Family<'a
         {
             return;
         }
-        let containing =
-            all.iter().filter(|(_, runs)| runs.iter().any(|run| run.scenario == entry.name));
-        let member = Member {
-            entry,
-            duration: duration.map(|minutes| format!("{minutes} min")).unwrap_or_default(),
-            suites: containing.map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", "),
-        };
+        let member = Member { entry, minutes: duration };
         match families.iter_mut().find(|family| family.heading == heading) {
             Some(family) => family.members.push(member),
             None => families.push(Family { heading, members: vec![member] }),
         }
     };
-    for (suite, runs) in &all {
+    for (suite, runs) in &all_suites(folder) {
         let duration = minutes(suite, runs.iter().map(|run| run.name.as_str()));
         let duration = duration.map(|minutes| format!(", {minutes} min")).unwrap_or_default();
         for run in runs {
             let heading = match suite.as_str() {
-                NIGHTLY => format!("{} (in {PREFIX}{NIGHTLY})", run.part),
+                NIGHTLY => format!("{}: part of {PREFIX}{NIGHTLY}", run.part),
                 family if FAMILIES.contains(&family) => {
-                    format!("{} ({PREFIX}{suite}{duration})", run.part)
+                    format!("{}: {PREFIX}{suite}{duration}", run.part)
                 }
                 _ => format!("{PREFIX}{suite}{duration}"),
             };
@@ -88,11 +90,17 @@ mod tests {
     fn the_index_of_the_scenarios_is_up_to_date() {
         let folder = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios"));
         let (entries, mut page) = (kab_scenario::catalogue(folder), INTRODUCTION.to_owned());
+        let all = all_suites(folder);
         for Family { heading, members } in families(folder, &entries) {
             page += &format!(
                 "\n## {heading}\n\n| scenario | question | takes | suites |\n|---|---|---:|---|\n"
             );
-            for Member { entry, duration, suites } in members {
+            for Member { entry, minutes } in members {
+                let duration = minutes.map(|minutes| format!("{minutes} min")).unwrap_or_default();
+                let containing = all
+                    .iter()
+                    .filter(|(_, runs)| runs.iter().any(|run| run.scenario == entry.name));
+                let suites = Vec::from_iter(containing.map(|(name, _)| name.as_str())).join(", ");
                 let (name, summary) = (&entry.name, &entry.about.as_ref().unwrap().summary);
                 page += &format!("| [{name}]({name}.yaml) | {summary} | {duration} | {suites} |\n");
             }

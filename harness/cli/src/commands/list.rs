@@ -1,72 +1,94 @@
 //! `kab list`: prints the built-in and local scenarios. Exits with a usage error if one is invalid.
 
-use std::io::IsTerminal;
 use std::path::Path;
 
-use kab_scenario::suite::PREFIX;
-use kab_scenario::{Entry, family_summaries};
+use kab_scenario::describe::wrapped;
+use kab_scenario::suite::{FAMILIES, PREFIX};
+use kab_scenario::{Entry, suite_summary};
 use serde_json::json;
+use terminal_size::{Width, terminal_size_of};
 
-use super::families::{Family, Member, families};
+use super::families::{Family, families, suite_minutes};
 use super::print;
 use crate::args::List;
 use crate::exit::{Exit, Failure};
 
+/// Each suite for one's own project, with the option that it needs.
+const OWN_PROJECT: [(&str, &str); 2] =
+    [("your-crd", " --crd FILE"), ("operator", " --operator FILE")];
+
+const INTRODUCTION: &str =
+    "Run one with `kab run NAME`. The minutes are those of a published run on two cores.";
+
+/// Something that `kab run` accepts.
+struct Row {
+    name: String,
+    minutes: Option<u64>,
+    summary: String,
+}
+
 pub fn run(args: &List) -> Result<Exit, Failure> {
     let folder = args.scenarios.as_deref().unwrap_or(Path::new(kab_scenario::catalogue::FOLDER));
     let entries = kab_scenario::catalogue(folder);
-    let widest = entries.iter().map(|entry| entry.name.len()).max().unwrap_or(0);
     if args.json {
         let entries: Vec<_> = entries.iter().map(as_json).collect();
         print(&format!("{:#}", serde_json::Value::from(entries)))?;
-    } else if std::io::stdout().is_terminal() {
-        print(&wrapped(by_family(folder, &entries, widest)))?;
     } else {
-        for entry in &entries {
-            print(&format!("{:widest$}  {}", entry.name, summary_line(entry)))?;
-        }
+        let width = terminal_size_of(std::io::stdout()).map(|(Width(width), _)| width.into());
+        print(&text(&groups(folder, &entries), width))?;
     }
     let any_invalid = entries.iter().any(|entry| entry.about.is_err());
     Ok(if any_invalid { Exit::Usage } else { Exit::AsExpected })
 }
 
-fn by_family(folder: &Path, entries: &[Entry], widest: usize) -> String {
-    let mut text = "The five families of scenarios\n".to_owned();
-    for (suite, summary) in family_summaries() {
-        text += &format!("  {PREFIX}{suite}\n      {summary}\n");
-    }
+/// Returns each heading with its rows.
+fn groups(folder: &Path, entries: &[Entry]) -> Vec<(String, Vec<Row>)> {
+    let suite = |name: &str, option: &str| Row {
+        name: format!("{PREFIX}{name}{option}"),
+        minutes: suite_minutes(name),
+        summary: suite_summary(name).unwrap_or_default(),
+    };
+    let mut groups = vec![
+        ("Your first run".to_owned(), vec![suite("quick", "")]),
+        ("The five families".to_owned(), FAMILIES.map(|name| suite(name, "")).into()),
+        (
+            "Your own CRD and operator; `kab init` writes the FILE".to_owned(),
+            OWN_PROJECT.map(|(name, option)| suite(name, option)).into(),
+        ),
+    ];
     for Family { heading, members } in families(folder, entries) {
-        text += &format!("\n{heading}\n");
-        for Member { entry, duration, suites } in members {
-            let summary = entry
-                .about
-                .as_ref()
-                .map_or_else(|_| invalid(&entry.name), |about| about.summary.clone());
-            text += format!("  {:widest$} {duration:>7}  {suites}", entry.name).trim_end();
-            text += &format!("\n      {summary}\n");
+        let rows = members.into_iter().map(|member| {
+            let name = member.entry.name.clone();
+            let summary = match &member.entry.about {
+                Ok(about) => about.summary.clone(),
+                Err(_) => format!("is invalid; `kab run {name} --dry-run` shows the errors"),
+            };
+            Row { name, minutes: member.minutes, summary }
+        });
+        groups.push((heading, rows.collect()));
+    }
+    groups
+}
+
+/// A terminal has a `width`. Without one, each row is one line, so that `grep` prints the name with its question.
+fn text(groups: &[(String, Vec<Row>)], width: Option<usize>) -> String {
+    let rows = groups.iter().flat_map(|(_, rows)| rows);
+    let widest = rows.map(|row| row.name.len()).max().unwrap_or(0);
+    let wrap = |text: &str, indent: &str| wrapped(text, width.unwrap_or(usize::MAX), indent);
+    let mut lines = vec![wrap(INTRODUCTION, "")];
+    for (heading, rows) in groups {
+        lines.extend([String::new(), wrap(heading, "")]);
+        for Row { name, minutes, summary } in rows {
+            let duration = minutes.map(|minutes| format!("{minutes} min")).unwrap_or_default();
+            let start = format!("  {name:widest$} {duration:>7}");
+            if width.is_some() {
+                lines.extend([start.trim_end().to_owned(), wrap(summary, "      ")]);
+            } else {
+                lines.push(format!("{start}  {summary}"));
+            }
         }
     }
-    text + "\nRun one with `kab run NAME`, or a family with `kab run suite:NAME`. The durations are for two cores."
-}
-
-/// Wraps `text` like `--help`: between words, at the width of the terminal, and with the indentation of each line.
-fn wrapped(text: String) -> String {
-    let mut page = clap::Command::new("list").about(text).help_template("{about}");
-    page.render_help().to_string().trim_end().to_owned()
-}
-
-fn invalid(name: &str) -> String {
-    format!("is invalid; `kab run {name} --dry-run` shows the errors")
-}
-
-fn summary_line(entry: &Entry) -> String {
-    match &entry.about {
-        Ok(about) => {
-            let risk = about.risk.as_ref().map(|risk| format!(", {risk}")).unwrap_or_default();
-            format!("{} ({}{risk})", about.summary, json!(about.tier).as_str().unwrap_or_default())
-        }
-        Err(_) => invalid(&entry.name),
-    }
+    lines.join("\n")
 }
 
 fn as_json(entry: &Entry) -> serde_json::Value {

@@ -41,13 +41,7 @@ fn a_copy_is_validated_if_it_or_a_manifest_has_changed() {
         }
     }
     let list = |code| stdout(sandbox.kab(&["list"]).current_dir(sandbox.path()), code);
-    let json = stdout(sandbox.kab(&["list", "--json"]).current_dir(sandbox.path()), 0);
-    let scenarios: Vec<Value> = serde_json::from_str(&json).unwrap();
-    let names = scenarios.iter().map(|scenario| scenario["name"].as_str());
-    assert!(
-        list(0).lines().map(|line| line.split(' ').next()).eq(names),
-        "a pipe gets only scenarios"
-    );
+    assert!(!list(0).contains("is invalid"));
     for file in ["design-size.yaml", "design/crd.yaml"].map(|name| folder.join(name)) {
         let text = fs::read_to_string(&file).unwrap();
         fs::write(&file, format!("{text}broken: [\n")).unwrap();
@@ -57,7 +51,34 @@ fn a_copy_is_validated_if_it_or_a_manifest_has_changed() {
 }
 
 #[test]
-fn a_terminal_gets_the_families_first_and_only_whole_words() {
+fn the_suites_come_first_and_then_each_scenario_in_its_group_of_the_index() {
+    let listed = stdout(&mut Sandbox::new().kab(&["list"]), 0);
+    let rows = listed.lines().filter(|line| line.starts_with("  "));
+    let names = Vec::from_iter(rows.map(|row| row.split_whitespace().next().unwrap()));
+    let suites = ["quick", "load", "etcd", "watches", "rbac", "conflicts", "your-crd", "operator"];
+    assert_eq!(names[..suites.len()], suites.map(|suite| format!("suite:{suite}")));
+
+    let index = include_str!("../../../../scenarios/README.md");
+    let in_index =
+        index.lines().filter_map(|line| Some(line.strip_prefix("| [")?.split_once(']')?.0));
+    assert_eq!(names[suites.len()..], Vec::from_iter(in_index));
+    for heading in index.lines().filter_map(|line| line.strip_prefix("## ")) {
+        assert!(listed.contains(&format!("\n\n{heading}\n")), "{heading}");
+    }
+    let storm = listed.lines().find(|line| line.starts_with("  watch-storm ")).unwrap();
+    assert!(storm.contains(" min  Does the API server survive") && storm.ends_with('?'), "{storm}");
+}
+
+#[test]
+fn each_name_of_the_first_run_can_be_run() {
+    let sandbox = Sandbox::new();
+    for run in kab_scenario::suite::list_suite("quick").unwrap() {
+        stdout(&mut sandbox.kab(&["run", &run.name, "--dry-run"]), 0);
+    }
+}
+
+#[test]
+fn a_terminal_gets_the_same_words_within_its_width() {
     let in_terminal = |columns: usize| {
         let line = format!("stty cols {columns} rows 24; {} list", env!("CARGO_BIN_EXE_kab"));
         stdout(
@@ -66,10 +87,7 @@ fn a_terminal_gets_the_families_first_and_only_whole_words() {
         )
     };
     let narrow = in_terminal(60);
-    let wide = in_terminal(300);
+    let piped = stdout(&mut Sandbox::new().kab(&["list"]), 0);
     assert_eq!(narrow.lines().find(|line| line.chars().count() > 60), None);
-    assert!(narrow.split_whitespace().eq(wide.split_whitespace()));
-    let suites: Vec<_> =
-        wide.lines().take(11).filter_map(|line| line.strip_prefix("  suite:")).collect();
-    assert_eq!(suites, ["load", "etcd", "watches", "rbac", "conflicts"]);
+    assert!(narrow.split_whitespace().eq(piped.split_whitespace()));
 }

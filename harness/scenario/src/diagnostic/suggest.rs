@@ -19,13 +19,32 @@ pub fn suggestion<'a>(wrong: &str, names: impl IntoIterator<Item = &'a str>) -> 
     }
 }
 
+/// Sorts `names` by the share of pairs of letters that they have in common with `wrong`. So a word of a name finds it,
+/// too. The name of which `wrong` is a typo comes first.
+pub fn by_similarity<'a>(wrong: &str, mut names: Vec<&'a str>) -> Vec<&'a str> {
+    let typo_of = nearest(wrong, names.iter().copied());
+    let lower = wrong.to_lowercase();
+    let similarity =
+        |name: &str| if typo_of == Some(name) { 1.0 } else { strsim::sorensen_dice(&lower, name) };
+    names.sort_by(|a, b| similarity(b).total_cmp(&similarity(a)));
+    names
+}
+
 /// Lists the valid names in a sentence. Returns `None` if there are none.
 pub fn one_of(names: &[&str]) -> Option<String> {
-    let quoted: Vec<_> = names.iter().map(|name| quoted(name)).collect();
-    match quoted.as_slice() {
+    match names {
         [] => None,
-        [only] => Some(format!("it can only be {only}")),
-        [all @ .., last] => Some(format!("it can be {} or {last}", all.join(", "))),
+        [only] => Some(format!("it can only be {}", quoted(only))),
+        _ => Some(format!("it can be {}", alternatives(names))),
+    }
+}
+
+/// Quotes `names`, and joins them with commas and "or".
+pub fn alternatives(names: &[&str]) -> String {
+    let quoted: Vec<_> = names.iter().map(|name| quoted(name)).collect();
+    match quoted.split_last() {
+        Some((last, others)) if !others.is_empty() => format!("{} or {last}", others.join(", ")),
+        _ => quoted.concat(),
     }
 }
 
@@ -39,6 +58,13 @@ pub fn quoted(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_typo_and_a_word_of_a_name_find_it() {
+        let names = vec!["conflict-rate", "read-mix", "slow-disk", "watch-storm"];
+        assert_eq!(by_similarity("storm", names.clone())[0], "watch-storm");
+        assert_eq!(by_similarity("Raed-mix", names)[0], "read-mix");
+    }
 
     #[test]
     fn suggests_only_similar_names() {

@@ -5,12 +5,14 @@ use std::path::{Path, PathBuf};
 
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
-use crate::diagnostic::suggest::{nearest, suggestion};
+use crate::diagnostic::suggest::{alternatives, by_similarity, nearest, suggestion};
 use crate::parse::built_in;
 use crate::parse::read::yaml_files;
 
 /// The folder in which kab looks up scenarios by name.
 pub const FOLDER: &str = "scenarios";
+
+const MAX_SUGGESTIONS: usize = 3;
 
 /// Returns `file` without `.yaml` or `.yml`.
 pub(crate) fn stem(file: &str) -> &str {
@@ -62,8 +64,12 @@ pub(crate) fn find(path_or_name: &str) -> Result<Origin, Problem> {
         names.dedup();
         let is_typo = nearest(path_or_name, names.iter().copied()).is_some();
         let suite = crate::suite::suggest_suite(path_or_name).filter(|_| !is_typo);
-        Problem::new(place, format!("no scenario is named `{path_or_name}`"))
-            .maybe_help(suite.or_else(|| suggestion(path_or_name, names)))
+        let similar = suite.iter().map(String::as_str).chain(by_similarity(path_or_name, names));
+        let similar: Vec<_> = similar.take(MAX_SUGGESTIONS).collect();
+        Problem::new(place, format!("no scenario is named `{path_or_name}`")).help(format!(
+            "did you mean {}? `kab list` shows all scenarios",
+            alternatives(&similar)
+        ))
     } else {
         let folder = given.parent().filter(|p| !p.as_os_str().is_empty()).unwrap_or(Path::new("."));
         let files = yaml_files(folder);

@@ -57,10 +57,6 @@ pub enum Measure<'a> {
     Duplicates,
     /// A time in which a process worked, and did not wait.
     CpuTime,
-    /// The current name in claims. JSON files keep the field's name, and claims may use it, too.
-    Renamed(&'a str),
-    /// An earlier name, which claims may still use.
-    OldName(&'a str),
     /// All keys that a map can have, so that a typo in a claim is an error.
     Keys(&'a [&'a str]),
     /// Fields of the type that never have a value in this place.
@@ -86,8 +82,6 @@ impl Transform for Measure<'_> {
             Self::LossOrDelay => ("x-counts", json!("lossOrDelay")),
             Self::Duplicates => ("x-counts", json!("duplicates")),
             Self::CpuTime => ("x-counts", json!("cpuTime")),
-            Self::Renamed(name) => ("x-name", json!(name)),
-            Self::OldName(name) => ("x-old-name", json!(name)),
             Self::Keys(keys) => ("x-keys", json!(keys)),
             Self::Without(fields) => ("x-without", json!(fields)),
         };

@@ -46,7 +46,7 @@ impl Counters {
             Outcome::Ok => &self.ok,
             Outcome::Failed => &self.failed,
             Outcome::Indeterminate => &self.unknown,
-            Outcome::Missed => &self.dropped,
+            Outcome::Dropped => &self.dropped,
         };
         add(outcome, 1);
         if let Some(done) = record.done {

@@ -68,7 +68,7 @@ pub struct Outcomes {
     /// Unknown outcome: the server may have applied them.
     pub indeterminate: u64,
     /// Dropped by the generator, and never sent.
-    pub missed: u64,
+    pub dropped: u64,
 }
 
 /// The number of complete responses per body encoding, for all statuses.
@@ -102,7 +102,7 @@ impl EncodingCounts {
 
 impl Outcomes {
     pub const fn total(self) -> u64 {
-        self.ok + self.failed + self.indeterminate + self.missed
+        self.ok + self.failed + self.indeterminate + self.dropped
     }
 }
 
@@ -195,7 +195,7 @@ impl Tally {
             Outcome::Ok => outcomes.ok += 1,
             Outcome::Failed => outcomes.failed += 1,
             Outcome::Indeterminate => outcomes.indeterminate += 1,
-            Outcome::Missed => outcomes.missed += 1,
+            Outcome::Dropped => outcomes.dropped += 1,
         }
         if ended.outcome == Outcome::Ok && ended.kind.has_payload() {
             self.summary.acked.push(ended.op);

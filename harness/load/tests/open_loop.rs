@@ -209,9 +209,9 @@ async fn logs_operations_dropped_at_in_flight_limit() {
     let summary = summary.unwrap();
     let records = oplog.finish();
     assert_on_schedule(&spec, 50, &records);
-    assert_eq!(summary.outcomes, Outcomes { ok: 3, missed: 47, ..Outcomes::default() });
+    assert_eq!(summary.outcomes, Outcomes { ok: 3, dropped: 47, ..Outcomes::default() });
     assert_eq!(summary.in_flight_peak, 3);
-    for record in records.iter().filter(|r| r.outcome == Outcome::Missed) {
+    for record in records.iter().filter(|r| r.outcome == Outcome::Dropped) {
         assert_eq!(record.class, "in-flight-limit");
         assert_eq!((record.sent, record.done), (None, None));
     }
@@ -226,9 +226,9 @@ async fn drops_operations_without_free_connection() {
     spec.connections = Some(1);
     spec.work.deadlines = Deadlines::all(DEADLINE);
     let (summary, records) = run(&spec).await;
-    assert_eq!(summary.outcomes.missed + summary.outcomes.indeterminate, 20);
-    assert!(summary.outcomes.missed > 0);
-    for record in records.iter().filter(|r| r.outcome == Outcome::Missed) {
+    assert_eq!(summary.outcomes.dropped + summary.outcomes.indeterminate, 20);
+    assert!(summary.outcomes.dropped > 0);
+    for record in records.iter().filter(|r| r.outcome == Outcome::Dropped) {
         assert_eq!(record.class, "no-connection");
         assert_eq!((record.sent, record.done), (None, None));
     }

@@ -15,5 +15,8 @@ pub fn grouped(count: u64) -> String {
 
 /// Formats a count with its noun: `1 write`, `2,000 writes`.
 pub fn counted(count: u64, what: &str) -> String {
-    format!("{} {what}{}", grouped(count), if count == 1 { "" } else { "s" })
+    let ending = if count == 1 { "" } else { "s" };
+    // The noun comes first in `write with an unknown outcome`, and last in `acknowledged write`.
+    let (noun, rest) = what.split_at(what.find(" with").unwrap_or(what.len()));
+    format!("{} {noun}{ending}{rest}", grouped(count))
 }

@@ -174,7 +174,7 @@ fn counts(
             ("ops.ok", ops.map(|o| count(o.ok))),
             ("ops.failed", ops.map(|o| count(o.failed))),
             ("ops.indeterminate", ops.map(|o| count(o.indeterminate))),
-            ("ops.missed", ops.map(|o| count(o.missed))),
+            ("ops.dropped", ops.map(|o| count(o.dropped))),
             ("delivery.lost", delivery.map(|d| count(d.lost))),
             ("delivery.duplicated", delivery.map(|d| count(d.duplicated))),
         ]

@@ -195,7 +195,7 @@ fn a_pass_counts_the_errors_of_its_steps_whatever_its_conditions_allow() {
         (5, PLAIN, Outcome::Ok),
         (12, PLAIN, Outcome::Failed),
         (3, PLAIN, Outcome::Indeterminate),
-        (2, PLAIN, Outcome::Missed),
+        (2, PLAIN, Outcome::Dropped),
     ]);
     for good in ["write.ops.ok > 0", "write.ops.failed + write.ops.indeterminate < 100"] {
         let [errors] = &judged(&run, good).errors[..] else { panic!("{good}") };

@@ -42,7 +42,7 @@ fn a_claim_reads_what_the_search_found() {
 
 #[test]
 fn a_misrecorded_probe_invalidates_the_cell() {
-    let misrecorded = (80.0, ProbeResult::Held, SLOW, Outcome::Ok);
+    let misrecorded = (80.0, ProbeResult::Passed, SLOW, Outcome::Ok);
     let result = evaluated(
         &search(&[HELD, misrecorded]),
         "creates.capacity.held > 1.0",
@@ -78,7 +78,7 @@ fn missing_evidence_invalidates_the_cell() {
 
 /// Measures a probe of 100 operations at 40/s.
 fn probe(parts: Parts, outcome: Outcome) -> StepMeasurements {
-    let run = search(&[(40.0, ProbeResult::Held, parts, outcome)]);
+    let run = search(&[(40.0, ProbeResult::Passed, parts, outcome)]);
     evaluated(&run, "true", "false").cells[0].step("creates@40#1").unwrap().clone()
 }
 
@@ -99,7 +99,7 @@ fn a_failed_probe_lists_its_measurements() {
 
 #[test]
 fn dropped_operations_fail_the_probe() {
-    let ProbeOutcome::Failed(why) = evaluate("ops.failed == 0", &probe(PLAIN, Outcome::Missed))
+    let ProbeOutcome::Failed(why) = evaluate("ops.failed == 0", &probe(PLAIN, Outcome::Dropped))
     else {
         panic!()
     };
@@ -137,7 +137,7 @@ fn a_probe_without_data_is_invalid() {
 #[test]
 fn a_probe_without_a_success_meets_no_objective() {
     for (outcome, is_valid) in [(Outcome::Ok, true), (Outcome::Indeterminate, false)] {
-        let run = search(&[(40.0, ProbeResult::Held, PLAIN, outcome), BROKE]);
+        let run = search(&[(40.0, ProbeResult::Passed, PLAIN, outcome), BROKE]);
         let result = evaluated(&run, "creates.capacity.held > 1.0", "creates.capacity.held < 1.0");
         assert_eq!(result.record.cells[0].validity.is_valid(), is_valid);
     }

@@ -203,7 +203,7 @@ fn failures_do_not_vanish_from_percentiles() {
     (0..50).for_each(|_| {
         run.write(slow, Outcome::Indeterminate);
     });
-    run.write(PLAIN, Outcome::Missed);
+    run.write(PLAIN, Outcome::Dropped);
     run.schedule(201);
     let step = written(&run);
     assert_eq!((step.response.all.count, step.response.ok.count), (200, 150));
@@ -211,7 +211,7 @@ fn failures_do_not_vanish_from_percentiles() {
     assert_eq!(step.response.ok.p90, Some(Nanos(6_400_000)));
     // A dropped operation is counted, but has no latency.
     let ops = step.ops.unwrap();
-    assert_eq!((ops.missed, ops.indeterminate, ops.recorded, ops.sent), (1, 50, 201, 200));
+    assert_eq!((ops.dropped, ops.indeterminate, ops.recorded, ops.sent), (1, 50, 201, 200));
     assert!(step.rate.unwrap().achieved < step.rate.unwrap().intended);
 }
 

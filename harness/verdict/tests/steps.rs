@@ -175,13 +175,13 @@ fn only_tolerated_exits_keep_the_cell_valid() {
         how: "exit status 1".into(),
         log_tail: Vec::new(),
     });
-    let cell = |may_die: &[&str]| CellRecord {
-        may_die: may_die.iter().map(|kind| (*kind).to_owned()).collect(),
+    let cell = |tolerated_exits: &[&str]| CellRecord {
+        tolerated_exits: tolerated_exits.iter().map(|kind| (*kind).to_owned()).collect(),
         steps: vec![step("rest", "wait", &[])],
         ..CellRecord::default()
     };
     let events = [started("gateway"), started("informer-0"), started("etcd"), exit];
-    let problems = |may_die: &[&str]| crashes(&run_with(cell(may_die)), 0, &events);
+    let problems = |tolerated_exits: &[&str]| crashes(&run_with(cell(tolerated_exits)), 0, &events);
     assert_eq!(problems(&["informer"]), Vec::<String>::new());
     assert_eq!(problems(&["webhook"]).len(), 1);
     let counted = died(&run_with(cell(&["informer"])), 0, &events);

@@ -590,7 +590,7 @@ fn a_control_that_fails_with_one_database_says_nothing_of_another() {
 fn a_resource_limit_of_kab_invalidates_the_cell() {
     let mut run = Synthetic::flawless(200);
     let last = run.ops.last_mut().unwrap();
-    (last.outcome, last.sent, last.done) = (Outcome::Missed, None, None);
+    (last.outcome, last.sent, last.done) = (Outcome::Dropped, None, None);
     last.class = "own-limit".into();
     let evaluation = evaluated(&run, &claims());
     assert!(evaluation.record.verdicts.iter().all(|v| v.verdict == Verdict::Inconclusive));

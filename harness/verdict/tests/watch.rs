@@ -464,7 +464,7 @@ fn latencies_and_outages_are_assigned_to_their_step() {
     let items = vec![Ask(5), Event(0), End(StreamEnd::Closed), Ask(10), Event(1)];
     let watch = Run::of([10, 11], items).check();
     let all = watch.during("write", Mono::from_nanos(0), Mono::from_nanos(u64::MAX));
-    assert_eq!((all.lag.count, all.ended, all.relisted, all.away.count), (2, 1, 0, 1));
+    assert_eq!((all.lag.count, all.ended, all.relisted, all.disconnected.count), (2, 1, 0, 1));
     let before = watch.during("other", Mono::from_nanos(0), Mono::from_nanos(1));
     assert_eq!((before.lag.count, before.ended), (0, 0));
 }

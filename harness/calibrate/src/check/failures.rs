@@ -51,7 +51,7 @@ pub fn resets(plan: &LoadPlan, observed: &Observed, nth: u64) -> Finding {
             "{} with an unknown outcome, {} failed, {} dropped; the server reset {}",
             grouped(ops.indeterminate),
             grouped(ops.failed),
-            grouped(ops.missed),
+            grouped(ops.dropped),
             grouped(at_server)
         ),
         tolerance: "none".to_owned(),

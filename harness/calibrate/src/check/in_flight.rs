@@ -26,22 +26,22 @@ pub fn in_flight_bound(plan: &LoadPlan, observed: &Observed, bound: u64, stall: 
             grouped(bound),
             grouped(expected)
         ),
-        observed: format!("{} dropped, at most {} in flight", grouped(ops.missed), grouped(peak)),
+        observed: format!("{} dropped, at most {} in flight", grouped(ops.dropped), grouped(peak)),
         tolerance: format!("{edge}: those scheduled within 1 ms of the start or end of the pause"),
         ..Check::default()
     };
     check.fail_if(expected == 0, || "the pause is too short to drop requests".to_owned());
     check.fail_if(peak > bound, || format!("{} were in flight at once", grouped(peak)));
-    check.fail_if(ops.missed + edge < expected, || {
-        format!("{} fewer were dropped", grouped(expected - ops.missed))
+    check.fail_if(ops.dropped + edge < expected, || {
+        format!("{} fewer were dropped", grouped(expected - ops.dropped))
     });
-    check.late_if(ops.missed > expected + edge, || {
-        format!("{} more were dropped", grouped(ops.missed - expected))
+    check.late_if(ops.dropped > expected + edge, || {
+        format!("{} more were dropped", grouped(ops.dropped - expected))
     });
     let dropped = ops.scheduled != Some(ops.recorded);
     check.fail_if(dropped, || "the operation log and the schedule differ".to_owned());
     let sent = |record: &&kab_evidence::oplog::OpRecord| {
-        record.outcome == Outcome::Missed && record.sent.is_some()
+        record.outcome == Outcome::Dropped && record.sent.is_some()
     };
     let sent = observed.oplog.iter().filter(sent).count();
     check.fail_if(sent > 0, || format!("{sent} count as dropped although they were sent"));
@@ -84,7 +84,7 @@ mod tests {
         let mut trial =
             FakeTrial::with_responses(100, 1000, |due| if held(due) { end } else { due + ms(1) });
         for record in &mut trial.oplog[300 + bound..500] {
-            record.outcome = Outcome::Missed;
+            record.outcome = Outcome::Dropped;
             (record.sent, record.done) = (None, None);
         }
         trial
@@ -95,11 +95,11 @@ mod tests {
         let status =
             |trial: &FakeTrial| in_flight_bound(&trial.plan(), &trial.observed(), 50, STALL).status;
         assert_eq!(status(&bounded(50)), Status::Pass);
-        assert_eq!(status(&bounded(40)), Status::Fail, "too many missed");
-        assert_eq!(status(&bounded(60)), Status::Fail, "too few missed");
+        assert_eq!(status(&bounded(40)), Status::Fail, "too many dropped");
+        assert_eq!(status(&bounded(60)), Status::Fail, "too few dropped");
         assert_eq!(status(&bounded(200)), Status::Fail, "no bound at all");
         let mut dropped = bounded(50);
-        dropped.oplog.retain(|record| record.outcome != Outcome::Missed);
-        assert_eq!(status(&dropped), Status::Fail, "missed, and not written down");
+        dropped.oplog.retain(|record| record.outcome != Outcome::Dropped);
+        assert_eq!(status(&dropped), Status::Fail, "dropped, and not written down");
     }
 }

@@ -34,7 +34,7 @@ pub fn outage(plan: &LoadPlan, observed: &Observed) -> Finding {
         "{} failed, {} with an unknown outcome, {} dropped",
         grouped(ops.failed),
         grouped(ops.indeterminate),
-        grouped(ops.missed)
+        grouped(ops.dropped)
     );
     check.finish("rejected connections", &plan.description, &observed.machine)
 }
@@ -103,11 +103,11 @@ mod tests {
         assert_eq!(status(&trial(Outcome::Failed)), Status::Pass);
         assert_eq!(status(&trial(Outcome::Indeterminate)), Status::Fail);
         assert_eq!(status(&trial(Outcome::Ok)), Status::Fail);
-        let mut missed = trial(Outcome::Missed);
-        for record in &mut missed.oplog[400..600] {
+        let mut dropped = trial(Outcome::Dropped);
+        for record in &mut dropped.oplog[400..600] {
             (record.sent, record.done) = (None, None);
         }
-        assert_eq!(status(&missed), Status::Fail);
+        assert_eq!(status(&dropped), Status::Fail);
     }
 
     #[test]

@@ -78,7 +78,7 @@ fn a_killed_worker_is_reported_and_its_operations_are_logged() {
         ["ops.jsonl", "ops-write-0.jsonl", "ops-write-1.jsonl"].map(|f| logged_writes(&sandbox, f));
     assert_eq!(all.iter().map(Vec::len).sum::<usize>(), 400, "every operation is logged");
     assert_eq!(all[1].len(), 200, "the other worker continued");
-    assert!(all[0].iter().any(|op| op.outcome == Outcome::Missed && op.class == "worker-lost"));
+    assert!(all[0].iter().any(|op| op.outcome == Outcome::Dropped && op.class == "worker-lost"));
 }
 
 /// Since Docker 29.5, each node has a time namespace of its own. The test starts itself in one.

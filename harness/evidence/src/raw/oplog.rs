@@ -25,7 +25,8 @@ pub enum Outcome {
     /// Unknown outcome: a timeout, a lost connection, or an ambiguous response.
     Indeterminate,
     /// Dropped: never sent, because too many operations were in flight.
-    Missed,
+    #[serde(rename = "missed")]
+    Dropped,
 }
 
 /// One line in the operation log: one operation of the schedule.

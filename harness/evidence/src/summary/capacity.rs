@@ -20,11 +20,11 @@ pub struct CapacityRecord {
     /// Every probe, in order.
     pub probes: Vec<ProbeRecord>,
     /// The highest rate that certainly meets the objective; none if there is none.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub held: Option<f64>,
+    #[serde(rename = "held", default, skip_serializing_if = "Option::is_none")]
+    pub passed: Option<f64>,
     /// The lowest rate that certainly misses the objective; none if there is none.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub broke: Option<f64>,
+    #[serde(rename = "broke", default, skip_serializing_if = "Option::is_none")]
+    pub failed: Option<f64>,
     /// The rate that the load generator could not send, if the result may be above it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ceiling: Option<f64>,
@@ -66,9 +66,11 @@ pub struct ProbeRecord {
 #[serde(rename_all = "camelCase")]
 pub enum ProbeResult {
     /// The probe met the objective.
-    Held,
+    #[serde(rename = "held")]
+    Passed,
     /// The probe missed the objective.
-    Broke,
+    #[serde(rename = "broke")]
+    Failed,
     /// The generator did not produce the load.
     Invalid,
 }

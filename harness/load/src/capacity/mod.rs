@@ -54,9 +54,9 @@ pub struct Probe {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ProbeOutcome {
     /// The objective was met.
-    Held,
+    Passed,
     /// The objective was missed. `reason` names the failing part and its value.
-    Broke { reason: String },
+    Failed { reason: String },
     /// The generator could not send the load, so the probe says nothing about the server.
     Invalid { reason: String },
 }

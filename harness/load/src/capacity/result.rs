@@ -8,15 +8,15 @@ use std::fmt;
 
 use super::{ProbeOutcome, Probed, Purpose};
 
-/// The result of a search so far. The capacity lies between `held` and `broke`.
+/// The result of a search so far. The capacity lies between `passed` and `failed`.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Capacity {
     /// The highest rate at which every probe passed. No lower level may have failed, and no later
     /// probe may show that the server did not recover from overload.
-    pub held: Option<f64>,
+    pub passed: Option<f64>,
     /// The lowest rate at which every probe failed, with no passing level above it.
-    pub broke: Option<f64>,
-    /// The lowest rate between `held` and `broke` that the generator could not send.
+    pub failed: Option<f64>,
+    /// The lowest rate between `passed` and `failed` that the generator could not send.
     pub ceiling: Option<f64>,
     /// The highest rate at which probes were valid.
     pub highest_probed: Option<f64>,
@@ -32,9 +32,9 @@ pub struct Capacity {
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Contradiction {
     /// The failing rate.
-    pub broke: f64,
-    /// The passing rate. If it equals `broke`, it passed at first and failed after an overload.
-    pub held: f64,
+    pub failed: f64,
+    /// The passing rate. If it equals `failed`, it passed at first and failed after an overload.
+    pub passed: f64,
 }
 
 impl Capacity {
@@ -54,20 +54,20 @@ impl Capacity {
         let last_regression =
             levels.iter().filter(|l| l.regressed).map(|l| l.last).max().unwrap_or(0);
         let unanimous = |wanted| move |l: &&Level| has_status(l, wanted) && l.unanimous();
-        let held = levels
+        let passed = levels
             .iter()
             .rev()
             .filter(unanimous(LevelStatus::Passed))
             .filter(|l| l.last >= last_regression)
             .find(|l| l.rate < first_failed)
             .map(|l| l.rate);
-        let broke = levels
+        let failed = levels
             .iter()
             .filter(unanimous(LevelStatus::Failed))
             .find(|l| l.rate > last_passed)
             .map(|l| l.rate);
         let within_interval = |level: &&Level| {
-            level.rate > held.unwrap_or(0.0) && broke.is_none_or(|broke| level.rate < broke)
+            level.rate > passed.unwrap_or(0.0) && failed.is_none_or(|failed| level.rate < failed)
         };
         let ceiling = levels
             .iter()
@@ -75,8 +75,8 @@ impl Capacity {
             .find(within_interval)
             .map(|l| l.rate);
         Self {
-            held,
-            broke,
+            passed,
+            failed,
             ceiling,
             highest_probed: levels
                 .iter()
@@ -97,24 +97,24 @@ impl Capacity {
 
 impl fmt::Display for Capacity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (self.held, self.broke, self.highest_probed) {
-            (Some(held), Some(broke), _) => write!(
+        match (self.passed, self.failed, self.highest_probed) {
+            (Some(passed), Some(failed), _) => write!(
                 f,
-                "objective met at {held}/s, not met at \
-                                                       {broke}/s"
+                "objective met at {passed}/s, not met at \
+                                                       {failed}/s"
             )?,
-            (Some(held), None, Some(highest)) if same_rate(held, highest) => {
-                write!(f, "objective met up to {held}/s, the highest tested rate")?;
+            (Some(passed), None, Some(highest)) if same_rate(passed, highest) => {
+                write!(f, "objective met up to {passed}/s, the highest tested rate")?;
             }
-            (Some(held), None, _) => write!(
+            (Some(passed), None, _) => write!(
                 f,
-                "objective met at {held}/s; no rate certainly \
+                "objective met at {passed}/s; no rate certainly \
                                                 misses it"
             )?,
-            (None, Some(broke), _) => {
+            (None, Some(failed), _) => {
                 write!(
                     f,
-                    "no rate meets the objective; {broke}/s is the lowest rate that certainly \
+                    "no rate meets the objective; {failed}/s is the lowest rate that certainly \
                      misses it"
                 )?;
             }
@@ -130,14 +130,11 @@ impl fmt::Display for Capacity {
                  server's"
             )?;
         }
-        for Contradiction { broke, held } in &self.contradictions {
-            match same_rate(*broke, *held) {
-                true => write!(
-                    f,
-                    "; {held}/s met the objective at first, but not after an \
-                                   overload"
-                )?,
-                false => write!(f, "; {broke}/s missed the objective, although {held}/s met it")?,
+        for Contradiction { failed, passed } in &self.contradictions {
+            if same_rate(*failed, *passed) {
+                write!(f, "; {passed}/s met the objective at first, but not after an overload")?;
+            } else {
+                write!(f, "; {failed}/s missed the objective, although {passed}/s met it")?;
             }
         }
         if !self.split.is_empty() {
@@ -170,8 +167,8 @@ pub(super) struct Level {
     pub confirmed: bool,
     /// The index after its last probe, in the list of all probes.
     last: usize,
-    held: u32,
-    broke: u32,
+    passed: u32,
+    failed: u32,
     /// It passed in the first pass, but failed in the second.
     regressed: bool,
 }
@@ -179,7 +176,7 @@ pub(super) struct Level {
 impl Level {
     /// Returns true if all valid probes have the same result.
     const fn unanimous(&self) -> bool {
-        self.held == 0 || self.broke == 0
+        self.passed == 0 || self.failed == 0
     }
 }
 
@@ -202,40 +199,43 @@ fn level(rate: f64, probed: &[Probed], repeats: u32) -> Level {
         let pass =
             &mut counts[usize::from(matches!(probe.purpose, Purpose::Confirm | Purpose::Recheck))];
         match outcome {
-            ProbeOutcome::Held => pass.held += 1,
-            ProbeOutcome::Broke { .. } => pass.broke += 1,
+            ProbeOutcome::Passed => pass.passed += 1,
+            ProbeOutcome::Failed { .. } => pass.failed += 1,
             ProbeOutcome::Invalid { .. } => pass.invalid += 1,
         }
     }
     let [first, second] = counts;
-    let (held, broke) = (first.held + second.held, first.broke + second.broke);
-    let regressed = first.held > first.broke && second.broke > 0 && second.broke >= second.held;
+    let (passed, failed) = (first.passed + second.passed, first.failed + second.failed);
+    let regressed =
+        first.passed > first.failed && second.failed > 0 && second.failed >= second.passed;
     let status = match () {
-        () if first.held + first.broke < repeats && first.invalid > repeats => LevelStatus::Ceiling,
-        () if first.held + first.broke < repeats => LevelStatus::Pending,
-        () if held > broke && !regressed => LevelStatus::Passed,
+        () if first.passed + first.failed < repeats && first.invalid > repeats => {
+            LevelStatus::Ceiling
+        }
+        () if first.passed + first.failed < repeats => LevelStatus::Pending,
+        () if passed > failed && !regressed => LevelStatus::Passed,
         () => LevelStatus::Failed,
     };
-    let confirmed = second.held + second.broke + second.invalid > 0;
-    Level { rate, status, confirmed, last, held, broke, regressed }
+    let confirmed = second.passed + second.failed + second.invalid > 0;
+    Level { rate, status, confirmed, last, passed, failed, regressed }
 }
 
 #[derive(Debug, Clone, Copy, Default)]
 struct Counts {
-    held: u32,
-    broke: u32,
+    passed: u32,
+    failed: u32,
     invalid: u32,
 }
 
 fn contradictions(levels: &[Level]) -> Vec<Contradiction> {
     let regressed = levels.iter().filter(|level| level.regressed);
     let mut found: Vec<_> =
-        regressed.map(|level| Contradiction { broke: level.rate, held: level.rate }).collect();
+        regressed.map(|level| Contradiction { failed: level.rate, passed: level.rate }).collect();
     let last_passed = levels.iter().rev().find(|level| level.status == LevelStatus::Passed);
     let broken = levels.iter().filter(|level| level.status == LevelStatus::Failed);
     for level in broken {
-        let above = last_passed.filter(|held| held.rate > level.rate);
-        found.extend(above.map(|held| Contradiction { broke: level.rate, held: held.rate }));
+        let above = last_passed.filter(|passed| passed.rate > level.rate);
+        found.extend(above.map(|passed| Contradiction { failed: level.rate, passed: passed.rate }));
     }
     found
 }

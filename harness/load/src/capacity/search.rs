@@ -144,9 +144,9 @@ impl Search {
     /// Returns the lowest failing rate below a passing one that has had no second pass.
     fn rate_to_recheck(&self, levels: &[Level]) -> Option<f64> {
         let last_passed = levels.iter().rev().find(|level| level.status == LevelStatus::Passed)?;
-        let broke =
+        let failed =
             |level: &&Level| level.status == LevelStatus::Failed && level.rate < last_passed.rate;
-        let level = levels.iter().find(|level| broke(level) && !level.confirmed)?;
+        let level = levels.iter().find(|level| failed(level) && !level.confirmed)?;
         self.may_confirm(levels).then_some(level.rate)
     }
 

@@ -11,12 +11,12 @@ fn spec(repeats: u32) -> SearchSpec {
     SearchSpec { from: 10.0, up_to: 5_000.0, resolution: 0.1, repeats }
 }
 
-fn outcome(held: bool) -> ProbeOutcome {
-    if held { ProbeOutcome::Held } else { broke() }
+fn outcome(passed: bool) -> ProbeOutcome {
+    if passed { ProbeOutcome::Passed } else { failed() }
 }
 
-fn broke() -> ProbeOutcome {
-    ProbeOutcome::Broke { reason: "p99 was 2 s".into() }
+fn failed() -> ProbeOutcome {
+    ProbeOutcome::Failed { reason: "p99 was 2 s".into() }
 }
 
 fn invalid() -> ProbeOutcome {
@@ -52,18 +52,21 @@ fn climbs_bisects_and_confirms() {
     let halve_and_confirm = [480.0, 400.0, 360.0, 340.0, 340.0, 320.0];
     assert_eq!(probed_rates(&search), [&climb[..], &halve_and_confirm].concat());
     let capacity = search.capacity();
-    assert_eq!((capacity.held, capacity.broke), (Some(320.0), Some(340.0)));
+    assert_eq!((capacity.passed, capacity.failed), (Some(320.0), Some(340.0)));
     assert_eq!(capacity.to_string(), "objective met at 320/s, not met at 340/s");
 }
 
 #[test]
 fn reports_all_passing_and_all_failing() {
-    let never = run(spec(2), |_| ProbeOutcome::Held).capacity();
-    assert_eq!((never.held, never.broke, never.highest_probed), (Some(5000.0), None, Some(5000.0)));
+    let never = run(spec(2), |_| ProbeOutcome::Passed).capacity();
+    assert_eq!(
+        (never.passed, never.failed, never.highest_probed),
+        (Some(5000.0), None, Some(5000.0))
+    );
     assert_eq!(never.to_string(), "objective met up to 5000/s, the highest tested rate");
-    let search = run(spec(2), |_| broke());
+    let search = run(spec(2), |_| failed());
     let always = search.capacity();
-    assert_eq!((always.held, always.broke), (None, Some(10.0)));
+    assert_eq!((always.passed, always.failed), (None, Some(10.0)));
     assert_eq!(probed_rates(&search), [10.0, 20.0]);
     assert_eq!(
         always.to_string(),
@@ -77,7 +80,7 @@ fn a_hiccup_far_below_does_not_end_the_climb() {
         outcome(probe.rate < 333.0 && !(probe.rate == 40.0 && probe.number == 2))
     });
     let capacity = search.capacity();
-    assert_eq!((capacity.held, capacity.broke), (Some(320.0), Some(340.0)));
+    assert_eq!((capacity.passed, capacity.failed), (Some(320.0), Some(340.0)));
     assert_eq!(capacity.split, [40.0]);
     assert!(capacity.to_string().ends_with("; repeated measurements differ at 40/s"), "{capacity}");
 }
@@ -89,7 +92,7 @@ fn single_failure_below_a_pass_is_outvoted() {
     });
     assert_eq!(probed_rates(&search)[..4], [10.0, 20.0, 10.0, 40.0]);
     let capacity = search.capacity();
-    assert_eq!((capacity.held, capacity.broke), (Some(320.0), Some(340.0)));
+    assert_eq!((capacity.passed, capacity.failed), (Some(320.0), Some(340.0)));
     assert!(capacity.contradictions.is_empty());
     assert!(capacity.to_string().ends_with("; repeated measurements differ at 10/s"), "{capacity}");
 }
@@ -99,17 +102,17 @@ fn repeats_that_disagree_at_an_end_widen_the_interval() {
     let search = run(spec(3), |probe| {
         outcome(probe.rate < 333.0 && !(probe.rate == 320.0 && probe.number == 1))
     });
-    assert_eq!((search.capacity().held, search.capacity().broke), (Some(160.0), Some(340.0)));
+    assert_eq!((search.capacity().passed, search.capacity().failed), (Some(160.0), Some(340.0)));
 }
 
 #[test]
 fn contradiction_widens_the_interval() {
     let search = run(spec(1), |probe| outcome(probe.rate < 1000.0 && probe.rate != 40.0));
     let capacity = search.capacity();
-    assert_eq!(capacity.held, Some(20.0));
-    assert!(capacity.broke.unwrap() > 1000.0);
+    assert_eq!(capacity.passed, Some(20.0));
+    assert!(capacity.failed.unwrap() > 1000.0);
     assert_eq!(capacity.contradictions.len(), 1);
-    assert_eq!(capacity.contradictions[0].broke, 40.0);
+    assert_eq!(capacity.contradictions[0].failed, 40.0);
     assert!(capacity.to_string().contains("40/s missed the objective, although 9"), "{capacity}");
 }
 
@@ -117,7 +120,7 @@ fn contradiction_widens_the_interval() {
 fn late_generator_is_not_a_server_failure() {
     let search = run(spec(2), |probe| if probe.rate > 500.0 { invalid() } else { outcome(true) });
     let capacity = search.capacity();
-    assert_eq!((capacity.held, capacity.broke), (Some(480.0), None));
+    assert_eq!((capacity.passed, capacity.failed), (Some(480.0), None));
     assert!(capacity.generator_limited());
     assert!(capacity.ceiling.unwrap() <= 480.0 * 1.1, "{capacity}");
     assert!(capacity.to_string().contains("this is its limit, not the server's"), "{capacity}");
@@ -128,7 +131,7 @@ fn late_generator_is_not_a_server_failure() {
         if probe.rate == 80.0 && late == 1 { invalid() } else { outcome(probe.rate < 333.0) }
     });
     assert!(!search.capacity().generator_limited());
-    assert_eq!((search.capacity().held, search.capacity().broke), (Some(320.0), Some(340.0)));
+    assert_eq!((search.capacity().passed, search.capacity().failed), (Some(320.0), Some(340.0)));
 }
 
 #[test]
@@ -142,17 +145,17 @@ fn ceiling_above_the_capacity_is_ignored() {
         );
     let capacity = search.capacity();
     assert!(!capacity.generator_limited(), "{capacity}");
-    assert_eq!((capacity.held, capacity.broke), (Some(320.0), Some(340.0)));
+    assert_eq!((capacity.passed, capacity.failed), (Some(320.0), Some(340.0)));
 }
 
 #[test]
 fn unfinished_level_does_not_count() {
     let mut search = Search::new(spec(3)).unwrap();
     for _ in 0..4 {
-        search.record(ProbeOutcome::Held);
+        search.record(ProbeOutcome::Passed);
     }
     let capacity = search.capacity();
-    assert_eq!((capacity.held, capacity.broke, capacity.ceiling), (Some(10.0), None, None));
+    assert_eq!((capacity.passed, capacity.failed, capacity.ceiling), (Some(10.0), None, None));
     assert!(capacity.to_string().ends_with("; the search is incomplete"), "{capacity}");
     assert_eq!(
         Search::new(spec(3)).unwrap().capacity().to_string(),
@@ -186,8 +189,8 @@ fn interval_encloses_noisy_capacity_in_95_percent() {
             let at = 50.0 + f64::from(random.next_u32() % 3_000);
             let capacity =
                 run(spec(repeats), |probe| outcome(noisy(at, &mut random, probe.rate))).capacity();
-            capacity.held.is_none_or(|held| held <= at)
-                && capacity.broke.is_none_or(|broke| broke >= at)
+            capacity.passed.is_none_or(|passed| passed <= at)
+                && capacity.failed.is_none_or(|failed| failed >= at)
         });
         let share = enclosed.count() / 5;
         assert!(share >= wanted, "{share} % with {repeats} repeats");
@@ -204,12 +207,12 @@ proptest! {
         let threshold = from * factor.powf(at);
         let search = run(spec, |probe| outcome(probe.rate <= threshold));
         let capacity = search.capacity();
-        prop_assert!(capacity.held.is_none_or(|held| held <= threshold));
-        prop_assert!(capacity.broke.is_none_or(|broke| broke > threshold));
-        prop_assert_eq!(capacity.held.is_none(), threshold < from);
-        prop_assert_eq!(capacity.broke.is_none(), threshold >= spec.up_to);
-        if let (Some(held), Some(broke)) = (capacity.held, capacity.broke) {
-            prop_assert!(broke - held <= resolution * held);
+        prop_assert!(capacity.passed.is_none_or(|passed| passed <= threshold));
+        prop_assert!(capacity.failed.is_none_or(|failed| failed > threshold));
+        prop_assert_eq!(capacity.passed.is_none(), threshold < from);
+        prop_assert_eq!(capacity.failed.is_none(), threshold >= spec.up_to);
+        if let (Some(passed), Some(failed)) = (capacity.passed, capacity.failed) {
+            prop_assert!(failed - passed <= resolution * passed);
         }
         prop_assert!(capacity.contradictions.is_empty() && capacity.split.is_empty());
         prop_assert!(search.probed().len() <= search.planned_probes() as usize);
@@ -222,15 +225,15 @@ proptest! {
         let degraded = (fresh * share).max(10.0);
         let mut overloaded = false;
         let search = run(spec(repeats), |probe| {
-            let held = probe.rate <= if overloaded { degraded } else { fresh };
-            overloaded |= !held;
-            outcome(held)
+            let passed = probe.rate <= if overloaded { degraded } else { fresh };
+            overloaded |= !passed;
+            outcome(passed)
         });
         let capacity = search.capacity();
-        prop_assert!(capacity.held.is_none_or(|held| held <= degraded), "{capacity} of {degraded}");
-        prop_assert!(capacity.broke.is_some_and(|broke| broke > degraded), "{capacity} of {degraded}");
+        prop_assert!(capacity.passed.is_none_or(|passed| passed <= degraded), "{capacity} of {degraded}");
+        prop_assert!(capacity.failed.is_some_and(|failed| failed > degraded), "{capacity} of {degraded}");
         // The result must report a level that passed only before the overload.
-        let first_held = search.probed().iter().filter(|p| p.outcome == ProbeOutcome::Held);
+        let first_held = search.probed().iter().filter(|p| p.outcome == ProbeOutcome::Passed);
         if first_held.map(|p| p.probe.rate).fold(0.0, f64::max) > degraded {
             prop_assert!(!capacity.contradictions.is_empty() || !capacity.split.is_empty());
         }
@@ -244,9 +247,9 @@ proptest! {
             rate if rate > ceiling => invalid(),
             rate => outcome(rate <= threshold),
         }).capacity();
-        prop_assert!(capacity.held.is_some_and(|held| held <= threshold.min(ceiling)));
-        prop_assert!(capacity.broke.is_none_or(|broke| broke > threshold && broke <= ceiling));
-        prop_assert!(capacity.broke.is_some() || capacity.generator_limited());
+        prop_assert!(capacity.passed.is_some_and(|passed| passed <= threshold.min(ceiling)));
+        prop_assert!(capacity.failed.is_none_or(|failed| failed > threshold && failed <= ceiling));
+        prop_assert!(capacity.failed.is_some() || capacity.generator_limited());
         prop_assert!(capacity.ceiling.is_none_or(|limit| limit > ceiling));
     }
 
@@ -254,10 +257,10 @@ proptest! {
     #[test]
     fn terminates_for_any_outcomes(seed: u64, repeats in 1u32..5, weights in (0u32..4, 0u32..4, 0u32..4)) {
         let mut random = ChaCha12Rng::seed_from_u64(seed);
-        let (held, broken, late) = (weights.0 + 1, weights.1, weights.2);
-        let search = run(spec(repeats), |_| match random.next_u32() % (held + broken + late) {
-            n if n < held => ProbeOutcome::Held,
-            n if n < held + broken => broke(),
+        let (passed, broken, late) = (weights.0 + 1, weights.1, weights.2);
+        let search = run(spec(repeats), |_| match random.next_u32() % (passed + broken + late) {
+            n if n < passed => ProbeOutcome::Passed,
+            n if n < passed + broken => failed(),
             _ => invalid(),
         });
         let mut names = std::collections::HashSet::new();
@@ -272,8 +275,8 @@ proptest! {
             prop_assert!(valid == wanted || late == repeats + 1 && valid < wanted);
         }
         let capacity = search.capacity();
-        if let (Some(held), Some(broke)) = (capacity.held, capacity.broke) {
-            prop_assert!(held < broke);
+        if let (Some(passed), Some(failed)) = (capacity.passed, capacity.failed) {
+            prop_assert!(passed < failed);
         }
     }
 }

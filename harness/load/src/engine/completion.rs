@@ -69,7 +69,7 @@ impl Engine<'_> {
             ConnectionError::Connect(error) if refused(error) => "connect-refused",
             _ => "connect-failed",
         };
-        let outcome = if class == OWN_LIMIT { Outcome::Missed } else { Outcome::Failed };
+        let outcome = if class == OWN_LIMIT { Outcome::Dropped } else { Outcome::Failed };
         self.end(slot, outcome, class.into(), Some(cause.to_string()));
         true
     }
@@ -86,7 +86,7 @@ impl Engine<'_> {
             let pool = &mut self.pools[peer];
             let (outcome, class, detail) = match location {
                 Location::Waiting if never_assigned && pool.was_connected_since(intended) => {
-                    (Outcome::Missed, NO_CONNECTION, "all of kab's connections were in use")
+                    (Outcome::Dropped, NO_CONNECTION, "all of kab's connections were in use")
                 }
                 Location::Waiting if pool.is_connected() => {
                     (Outcome::Failed, "not-sent", "no connection was free within the deadline")
@@ -152,7 +152,7 @@ impl Engine<'_> {
         detail: Option<String>,
     ) {
         flight.record.done = done;
-        if outcome == Outcome::Missed {
+        if outcome == Outcome::Dropped {
             // A dropped operation must not count in any latency.
             (flight.record.sent, flight.record.done) = (None, None);
         }

@@ -221,7 +221,7 @@ impl<'a> Engine<'a> {
     fn drop_operation(&mut self, due: Due, prepared: Prepared) {
         let slot = self.flights.begin(prepared, due.client, due.at);
         if let Some(flight) = self.flights.end(slot) {
-            self.log(flight, None, Outcome::Missed, "in-flight-limit".into(), None);
+            self.log(flight, None, Outcome::Dropped, "in-flight-limit".into(), None);
         }
     }
 

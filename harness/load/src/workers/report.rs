@@ -27,7 +27,7 @@ pub struct Report {
     /// Unknown outcome: the server may have applied them.
     pub indeterminate: u64,
     /// Dropped by the generator, and never sent.
-    pub missed: u64,
+    pub dropped: u64,
     /// The number of operations per outcome class.
     pub classes: BTreeMap<String, u64>,
     /// Complete responses by the encoding of their bodies.
@@ -73,7 +73,7 @@ impl Report {
             ok: n.ok,
             failed: n.failed,
             indeterminate: n.indeterminate,
-            missed: n.missed,
+            dropped: n.dropped,
             classes: summary.classes.clone(),
             media: summary.media,
             acked: indices(&summary.acked),
@@ -94,7 +94,7 @@ impl Report {
             Outcome::Ok => &mut self.ok,
             Outcome::Failed => &mut self.failed,
             Outcome::Indeterminate => &mut self.indeterminate,
-            Outcome::Missed => &mut self.missed,
+            Outcome::Dropped => &mut self.dropped,
         } += 1;
         *self.classes.entry(class.to_owned()).or_default() += 1;
     }
@@ -106,7 +106,7 @@ impl Report {
         self.ok += other.ok;
         self.failed += other.failed;
         self.indeterminate += other.indeterminate;
-        self.missed += other.missed;
+        self.dropped += other.dropped;
         for (class, count) in &other.classes {
             *self.classes.entry(class.clone()).or_default() += count;
         }
@@ -196,7 +196,7 @@ mod tests {
                     "deadline"
                 }
                 _ => {
-                    report.missed += 1;
+                    report.dropped += 1;
                     "in-flight-limit"
                 }
             };

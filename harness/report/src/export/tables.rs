@@ -226,7 +226,7 @@ const fn outcome_name(value: Outcome) -> &'static str {
         Outcome::Ok => "ok",
         Outcome::Failed => "failed",
         Outcome::Indeterminate => "indeterminate",
-        Outcome::Missed => "missed",
+        Outcome::Dropped => "missed",
     }
 }
 

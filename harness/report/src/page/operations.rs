@@ -33,7 +33,7 @@ pub(super) fn outcomes<'a>(cells: impl Iterator<Item = CellPair<'a>>) -> Table {
                 continue;
             };
             let counts =
-                [ops.recorded, ops.sent, ops.ok, ops.failed, ops.indeterminate, ops.missed];
+                [ops.recorded, ops.sent, ops.ok, ops.failed, ops.indeterminate, ops.dropped];
             let scheduled = or_no_data(ops.scheduled.map(grouped));
             table.row(name, std::iter::once(scheduled).chain(counts.map(grouped)).collect());
         }

@@ -59,8 +59,8 @@ fn tiles(capacity: &Capacity) -> Vec<Tile> {
     let rate = |rate: Option<f64>| rate.map_or(NO_DATA.to_owned(), |r| format!("{r}/s"));
     let invalid = found.probes.iter().filter(|p| p.outcome == ProbeResult::Invalid).count() as u64;
     let mut tiles = vec![
-        Tile::new("highest rate that passed", rate(found.held), "every probe there passed"),
-        Tile::new("lowest rate that failed", rate(found.broke), "every probe there failed"),
+        Tile::new("highest rate that passed", rate(found.passed), "every probe there passed"),
+        Tile::new("lowest rate that failed", rate(found.failed), "every probe there failed"),
         Tile::new(
             "probes",
             grouped(found.probes.len() as u64),
@@ -117,7 +117,7 @@ fn figures(capacity: &Capacity) -> Vec<Figure> {
             ("bad", "failed".to_owned()),
             ("muted", "not tested".to_owned()),
         ],
-        plot: plot::capacity(&marks, figure, found.held, found.broke),
+        plot: plot::capacity(&marks, figure, found.passed, found.failed),
     }]
 }
 
@@ -132,8 +132,8 @@ fn probes(capacity: &Capacity, measured: &CellMeasurements) -> Table {
         let achieved =
             step.and_then(|step| step.rate).map(|rate| format!("{}/s", significant(rate.achieved)));
         let (swatch, outcome) = match probe.outcome {
-            ProbeResult::Held => ("good", "passed"),
-            ProbeResult::Broke => ("bad", "failed"),
+            ProbeResult::Passed => ("good", "passed"),
+            ProbeResult::Failed => ("bad", "failed"),
             ProbeResult::Invalid => ("muted", "not tested"),
         };
         table.rows.push(Row {

@@ -191,7 +191,7 @@ fn delivery_latency(step: &StepMeasurements) -> Option<&Summary> {
 fn acknowledged(step: &StepMeasurements) -> Option<String> {
     let ops = step.ops.as_ref().filter(|ops| ops.recorded > 0)?;
     let rest =
-        [(ops.failed, "failed"), (ops.indeterminate, "unknown outcome"), (ops.missed, "dropped")];
+        [(ops.failed, "failed"), (ops.indeterminate, "unknown outcome"), (ops.dropped, "dropped")];
     let rest = nonzero_counts(&rest);
     let rest = if rest.is_empty() { rest } else { format!("\n{rest}") };
     let total = ops.scheduled.unwrap_or(ops.recorded);
@@ -202,9 +202,9 @@ fn acknowledged(step: &StepMeasurements) -> Option<String> {
 fn capacity(step: &StepMeasurements) -> Option<String> {
     let found = &step.capacity.as_ref()?.found;
     let rate = |value: Option<f64>| value.map(|rate| format!("{}/s", significant(rate)));
-    let held = rate(found.held).unwrap_or_else(|| "none".to_owned());
-    let broke = rate(found.broke).unwrap_or_else(|| "none".to_owned());
-    Some(format!("{held} passed\n{broke} failed"))
+    let passed = rate(found.passed).unwrap_or_else(|| "none".to_owned());
+    let failed = rate(found.failed).unwrap_or_else(|| "none".to_owned());
+    Some(format!("{passed} passed\n{failed} failed"))
 }
 
 /// Formats the CPU time per operation, or names the exited processes that make it unknown.

@@ -74,14 +74,14 @@ fn point_of(at: f64, number: Option<&Number>) -> Point {
 /// A probe that the load generator could not send says nothing about the system.
 fn probes(shown: &Shown<'_>, step: &str) -> Vec<Point> {
     let capacity = shown.measured.step(step).and_then(|step| step.capacity.as_ref());
-    let limit = capacity.and_then(|capacity| capacity.found.held);
+    let limit = capacity.and_then(|capacity| capacity.found.passed);
     let all =
         capacity.iter().flat_map(|capacity| capacity.found.probes.iter().zip(&capacity.values));
     let valid =
         all.filter(|(probe, value)| probe.outcome != ProbeResult::Invalid && value.is_some());
     let points = valid.map(|(probe, value)| Point {
-        is_problem: probe.outcome == ProbeResult::Broke,
-        is_limit: probe.outcome != ProbeResult::Broke && Some(probe.rate) == limit,
+        is_problem: probe.outcome == ProbeResult::Failed,
+        is_limit: probe.outcome != ProbeResult::Failed && Some(probe.rate) == limit,
         ..Point::new(probe.rate, value.map(|value| value.seconds()))
     });
     points.collect()

@@ -145,7 +145,7 @@ fn counts(steps: &[String], harm: RequestHarm, shown: &Shown<'_>, window: Window
             let from = start + of.at.seconds();
             let empty =
                 Count { from, to: from + timeline.outcome_width.seconds(), ..Count::default() };
-            let others = Count { unknown: of.indeterminate, dropped: of.missed, ..empty };
+            let others = Count { unknown: of.indeterminate, dropped: of.dropped, ..empty };
             match harm {
                 RequestHarm::Fails => Count { fine: of.ok, harmed: of.failed, ..others },
                 RequestHarm::Works | RequestHarm::Duplicate => {

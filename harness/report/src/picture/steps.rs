@@ -157,8 +157,8 @@ fn outcome(step: &str, measured: &CellMeasurements, is_success_harmful: bool) ->
         (u64::from(ok), 1, state.to_owned(), true)
     } else {
         let ops = measured.step(step)?.ops.as_ref()?;
-        (unknown, dropped) = (ops.indeterminate, ops.missed);
-        (ops.ok, ops.ok + ops.failed + ops.indeterminate + ops.missed, String::new(), false)
+        (unknown, dropped) = (ops.indeterminate, ops.dropped);
+        (ops.ok, ops.ok + ops.failed + ops.indeterminate + ops.dropped, String::new(), false)
     };
     let failed = all.saturating_sub(ok + unknown + dropped);
     let text = match (all, failed) {

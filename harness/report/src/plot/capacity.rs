@@ -39,8 +39,8 @@ pub fn capacity(
                 let at = (mark.rate, mark.value.seconds());
                 let hover = format!("{}/s: {}", significant(mark.rate), mark.value);
                 match mark.outcome {
-                    ProbeResult::Held => frame.dot(at, 4, GOOD, &hover),
-                    ProbeResult::Broke => frame.triangle(at, BAD, &hover),
+                    ProbeResult::Passed => frame.dot(at, 4, GOOD, &hover),
+                    ProbeResult::Failed => frame.triangle(at, BAD, &hover),
                     ProbeResult::Invalid => {
                         frame.series([Cross::new(at, 4 * SUBPIXELS, stroke(MUTED, 2))], &hover);
                     }

@@ -42,7 +42,7 @@ pub fn latency(response: &[Point], lag: &[Point], windows: &[FaultWindow]) -> Pl
 
 /// Draws stacked bars of operations by outcome and scheduled start. `width` is the duration of a bucket.
 pub fn outcomes(buckets: &[OutcomeCounts], width: Nanos, windows: &[FaultWindow]) -> Plot {
-    let total = |b: &OutcomeCounts| b.ok + b.failed + b.indeterminate + b.missed;
+    let total = |b: &OutcomeCounts| b.ok + b.failed + b.indeterminate + b.dropped;
     let y = Axis::up_to(buckets.iter().map(total).max().unwrap_or(0) as f64 * 1.05, Scale::Count);
     let x = Axis::elapsed(buckets.last().map_or(1.0, |last| last.at.seconds() + width.seconds()));
     let y_title = format!("operations in each {width}");
@@ -60,7 +60,7 @@ pub fn outcomes(buckets: &[OutcomeCounts], width: Nanos, windows: &[FaultWindow]
                     (bucket.undelivered, SECOND, "acknowledged, not delivered"),
                     (bucket.indeterminate, OPEN, "unknown outcome"),
                     (bucket.failed, BAD, "failed"),
-                    (bucket.missed, MUTED, "dropped"),
+                    (bucket.dropped, MUTED, "dropped"),
                 ] {
                     if count > 0 {
                         let top = below + count as f64;

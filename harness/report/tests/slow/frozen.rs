@@ -98,7 +98,7 @@ fn the_details_of_repeated_runs_are_from_the_round_with_the_most_medians() {
             for (system, limit) in ["hardened", "conventional"].into_iter().zip(limits) {
                 let cell = round.cells.iter_mut().find(|cell| cell.system == system).unwrap();
                 let search = cell.steps.iter_mut().find_map(|step| step.capacity.as_mut()).unwrap();
-                search.found.held = Some(limit);
+                search.found.passed = Some(limit);
             }
             Some(round)
         };

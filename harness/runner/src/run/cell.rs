@@ -57,7 +57,7 @@ pub async fn run(cx: &CellContext<'_>, planned: &plan::Cell) -> Result<RunState,
             axes: planned.axes.clone(),
             defects: defects.names(),
             differences: names(&differences(variant, &defects)),
-            may_die: planned
+            tolerated_exits: planned
                 .spec
                 .tolerated_exits
                 .iter()

@@ -171,10 +171,10 @@ fn status_writes(job: &Job, recorder: &CellRecorder<'_>) -> Result<Vec<Write>, S
 
 /// Prints a summary of the load, and returns its results.
 fn summarize(report: &Report, job: &Job, recorder: &CellRecorder<'_>) -> LoadResults {
-    let Report { ok, failed, indeterminate, missed, .. } = report;
+    let Report { ok, failed, indeterminate, dropped, .. } = report;
     recorder.notice(&format!(
         "{}: {ok} ok, {failed} failed, {indeterminate} with an unknown outcome, \
-         {missed} dropped",
+         {dropped} dropped",
         counted(report.reached, "operation")
     ));
     if let Some(warning) = encoding_warning(job.load.traffic.encoding, report.media) {

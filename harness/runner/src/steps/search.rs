@@ -113,8 +113,8 @@ impl Prober<'_> {
         let joined = Joined::from_oplogs(&logs)?;
         let (outcome, reason) =
             match objective.evaluate(&measured(&step_name, counted_from, scheduled, &joined)) {
-                objective::ProbeOutcome::Passed => (ProbeResult::Held, String::new()),
-                objective::ProbeOutcome::Failed(reason) => (ProbeResult::Broke, reason),
+                objective::ProbeOutcome::Passed => (ProbeResult::Passed, String::new()),
+                objective::ProbeOutcome::Failed(reason) => (ProbeResult::Failed, reason),
                 objective::ProbeOutcome::Invalid(reason) => (ProbeResult::Invalid, reason),
             };
         recorder.notice(&describe(&step_name, outcome, &reason));
@@ -167,8 +167,8 @@ impl Prober<'_> {
 
 fn describe(step: &str, outcome: ProbeResult, reason: &str) -> String {
     match outcome {
-        ProbeResult::Held => format!("{step}: passed"),
-        ProbeResult::Broke => format!("{step}: failed: {reason}"),
+        ProbeResult::Passed => format!("{step}: passed"),
+        ProbeResult::Failed => format!("{step}: failed: {reason}"),
         ProbeResult::Invalid => format!("{step}: no valid measurement: {reason}"),
     }
 }
@@ -176,8 +176,8 @@ fn describe(step: &str, outcome: ProbeResult, reason: &str) -> String {
 fn outcome(tested: &ProbeRecord) -> ProbeOutcome {
     let reason = tested.reason.clone();
     match tested.outcome {
-        ProbeResult::Held => ProbeOutcome::Held,
-        ProbeResult::Broke => ProbeOutcome::Broke { reason },
+        ProbeResult::Passed => ProbeOutcome::Passed,
+        ProbeResult::Failed => ProbeOutcome::Failed { reason },
         ProbeResult::Invalid => ProbeOutcome::Invalid { reason },
     }
 }
@@ -187,10 +187,10 @@ fn record(step: &Search, capacity: &Capacity, probes: Vec<ProbeRecord>) -> Capac
         hold: step.hold.clone(),
         late_at_most: step.late_at_most.duration(),
         probes,
-        held: capacity.held,
-        broke: capacity.broke,
+        passed: capacity.passed,
+        failed: capacity.failed,
         ceiling: capacity.ceiling,
-        contradictions: capacity.contradictions.iter().map(|c| (c.broke, c.held)).collect(),
+        contradictions: capacity.contradictions.iter().map(|c| (c.failed, c.passed)).collect(),
         split: capacity.split.clone(),
         complete: capacity.complete,
         summary: capacity.to_string(),

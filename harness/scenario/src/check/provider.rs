@@ -163,19 +163,19 @@ mod tests {
         assert!(
             errors("{ provider: existing, context: a }", search).contains("--allow-disruptive a")
         );
-        assert_eq!(errors("{ provider: existing, context: a, consent: a }", search), "");
+        assert_eq!(errors("{ provider: existing, context: a, allowDisruptive: a }", search), "");
         let deletes = |cluster| {
             let steps = "systems: [bare], operator: {}, steps: [{ name: s, disturb: {} }]";
             load_errors(scenario(&format!("{steps}, cluster: {cluster}")))
                 .contains("support this `disturb` step")
         };
         assert!(
-            deletes("{ provider: existing, context: a, consent: a }")
+            deletes("{ provider: existing, context: a, allowDisruptive: a }")
                 && !deletes("{ provider: kind }")
         );
         let copy = "copy: { of: /api/v1/nodes/a-0, count: 2000 }";
         assert!(errors("{ provider: existing, context: a }", copy).contains("more than 1000"));
-        assert_eq!(errors("{ provider: existing, context: a, consent: a }", copy), "");
+        assert_eq!(errors("{ provider: existing, context: a, allowDisruptive: a }", copy), "");
         // A larger quota can be ignored, but a smaller one needs a provider that can set it.
         let quota =
             |size: &str| errors(&format!("{{ provider: k3s, etcd: {{ quota: {size} }} }}"), load);

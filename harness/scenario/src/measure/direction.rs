@@ -21,12 +21,11 @@ impl Declared<'_> {
 
 /// Guesses the direction of a headline from its last word. CI gates rely on this rule of commit 88e403d8, so it must not change.
 pub fn assumed_better(text: &str) -> Option<Better> {
+    let text = crate::parse::renamed::current_path(text);
     let (group, last) = text.rsplit_once('.').unwrap_or_default();
     match last {
         "status" | "value" | "count" => None,
-        "ok" | "delivered" | "announced" | "present" | "passed" | "held" | "achieved" => {
-            Some(Higher)
-        }
+        "ok" | "delivered" | "announced" | "present" | "passed" | "achieved" => Some(Higher),
         _ if group.ends_with(".accepted") => Some(Higher),
         _ => Some(Lower),
     }

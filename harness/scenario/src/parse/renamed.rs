@@ -1,5 +1,5 @@
-//! Old names of keys and values in the scenario format. Files and `--set` accept both names; kab's
-//! JSON output keeps the old ones for the tools that read it.
+//! The one table of old names. Stored scenarios can have them, and the files of a run still use them. Everything
+//! else has the names of the manual.
 
 use crate::parse::tree::{Data, Node};
 
@@ -28,6 +28,15 @@ const VALUES: [Renamed; 2] = [
     Renamed { place: STATE, old: "cut", new: "isolated" },
 ];
 
+/// The old and the new end of a measurement's path.
+const MEASUREMENTS: [(&str, &str); 5] = [
+    ("ops.missed", "ops.dropped"),
+    ("capacity.held", "capacity.passed"),
+    ("capacity.broke", "capacity.failed"),
+    ("host.foreignCores", "host.backgroundCores"),
+    ("away", "disconnected"),
+];
+
 /// The keys of `cluster` that a fault can use in place of the process's name.
 const PROCESSES: [(&str, &str); 2] =
     [("apiserver", "kube-apiserver"), ("controllerManager", "kube-controller-manager")];
@@ -41,6 +50,27 @@ pub fn recorded(new: &str) -> &str {
 pub fn current(recorded: &str) -> &str {
     let mut all = KEYS.iter().chain(&VALUES);
     all.find(|renamed| renamed.old == recorded).map_or(recorded, |found| found.new)
+}
+
+/// Returns the path of a measurement with its current name.
+pub fn current_path(path: &str) -> String {
+    MEASUREMENTS
+        .iter()
+        .find_map(|(old, new)| with_end(path, old, new))
+        .unwrap_or_else(|| path.to_owned())
+}
+
+/// Returns the path of a measurement with its name in the files of a run.
+pub fn recorded_path(path: &str) -> String {
+    MEASUREMENTS
+        .iter()
+        .find_map(|(old, new)| with_end(path, new, old))
+        .unwrap_or_else(|| path.to_owned())
+}
+
+fn with_end(path: &str, end: &str, replacement: &str) -> Option<String> {
+    let start = path.strip_suffix(end)?;
+    (start.is_empty() || start.ends_with('.')).then(|| format!("{start}{replacement}"))
 }
 
 /// Replaces all old names in `root`.
@@ -106,6 +136,15 @@ mod tests {
         // A step of that name, and a field of an object in a template.
         assert_eq!(key(&["steps"], "attempt"), "attempt");
         assert_eq!(key(&["entity", "template", "spec"], "attempt"), "attempt");
+    }
+
+    #[test]
+    fn only_whole_parts_of_a_measurement_are_translated() {
+        assert_eq!(current_path("write.ops.missed"), "write.ops.dropped");
+        assert_eq!(recorded_path("capacity.failed"), "capacity.broke");
+        for other in ["write.ops.failed", "write.stops.missed", "missed.ops.ok"] {
+            assert_eq!([current_path(other), recorded_path(other)], [other; 2]);
+        }
     }
 
     #[test]

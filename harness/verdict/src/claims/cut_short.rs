@@ -11,7 +11,7 @@ use kab_scenario::model::Claim;
 use crate::findings::tone::Tone;
 use crate::measure::measurements::CellMeasurements;
 use crate::measure::query::path::Paths;
-use crate::values::value::{Value, pluralised};
+use crate::values::value::{Value, counted};
 
 pub(crate) fn note(cell: &CellRecord) -> Option<String> {
     let CutShort { step, reason } = cell.cut_short.as_ref()?;
@@ -19,7 +19,7 @@ pub(crate) fn note(cell: &CellRecord) -> Option<String> {
         "In {}, a server ran out of memory ({}), and kab takes that for the reason why step {step} failed. The later \
          steps did not run. Its error: {}.",
         cell.id,
-        pluralised(cell.memory_kills.len() as u64, "kill"),
+        counted(cell.memory_kills.len() as u64, "kill"),
         reason.trim_end_matches('.')
     ))
 }

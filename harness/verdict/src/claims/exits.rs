@@ -75,7 +75,8 @@ fn exits<'e>(record: &RunRecord, index: usize, events: &'e [Event]) -> Vec<Exit<
                 outages.remove(&ended);
             }
             EventKind::ChildDied { name, .. } => {
-                let is_tolerated = cell.may_die.iter().any(|kind| kind_of(name) == Some(kind));
+                let is_tolerated =
+                    cell.tolerated_exits.iter().any(|kind| kind_of(name) == Some(kind));
                 let outage = outages.iter().copied().find(|outage| outage.explains_exit_of(name));
                 let excuse =
                     if is_tolerated { Some(Excuse::Tolerated) } else { outage.map(Excuse::During) };

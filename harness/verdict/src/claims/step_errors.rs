@@ -63,7 +63,7 @@ fn of_step(name: &str, cell: &CellMeasurements) -> Option<StepErrors> {
         }
         let ops = step.ops.as_ref()?;
         let sent = counts(ops.recorded, ops.failed, ops.indeterminate);
-        return Some(StepErrors { dropped: ops.missed, ..sent });
+        return Some(StepErrors { dropped: ops.dropped, ..sent });
     }
     if let Some(history) = cell.histories.iter().find(|history| history.step == name) {
         return Some(counts(history.ops.sent, history.ops.rejected, history.ops.unknown));
@@ -86,13 +86,13 @@ fn of_search(Capacity { found, .. }: &Capacity, cell: &CellMeasurements) -> Step
     let passed = found
         .probes
         .iter()
-        .filter(|probe| probe.outcome == ProbeResult::Held && Some(probe.rate) == found.held);
+        .filter(|probe| probe.outcome == ProbeResult::Passed && Some(probe.rate) == found.passed);
     let mut sum = StepErrors::default();
     for ops in passed.filter_map(|probe| cell.step(&probe.step)?.ops.as_ref()) {
         sum.requests += ops.recorded;
         sum.failed += ops.failed;
         sum.unknown += ops.indeterminate;
-        sum.dropped += ops.missed;
+        sum.dropped += ops.dropped;
     }
     sum
 }

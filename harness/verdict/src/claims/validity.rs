@@ -17,7 +17,7 @@ use crate::claims::{cut_short, unfinished};
 use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::measure::requests;
 use crate::measure::step_setup::subscribers_of;
-use crate::values::value::{Nanos, grouped, pluralised};
+use crate::values::value::{Nanos, counted, grouped};
 
 /// A higher send delay (p99, or the maximum of fewer than 100 operations) invalidates the cell.
 /// Claims set stricter limits in `needs`; this one covers claims that set none.
@@ -46,7 +46,7 @@ pub fn run_problems(record: &RunRecord, events: &[Event]) -> Vec<String> {
         problems.push(format!(
             "events.jsonl had {} when the run ended, but has {} now: it may not show every process \
              that exited.",
-            pluralised(written, "line"),
+            counted(written, "line"),
             grouped(events.len() as u64)
         ));
     }
@@ -100,13 +100,13 @@ pub fn cell_problems(
     if measured.join.unfinished > 0 && cell.cut_short.is_none() {
         problems.push(format!(
             "The gateway received {} that the operation log does not contain.",
-            pluralised(measured.join.unfinished, "request")
+            counted(measured.join.unfinished, "request")
         ));
     }
     if let Some(watch) = measured.watch.as_ref().filter(|watch| watch.foreign > 0) {
         problems.push(format!(
             "The watch files contain {} of unknown watchers.",
-            pluralised(watch.foreign, "line")
+            counted(watch.foreign, "line")
         ));
     }
     problems.extend(requests::validity_problems(steps(), &measured.attempts));
@@ -129,7 +129,7 @@ pub fn missing_evidence(folder: &CellFolder, cell: &CellRecord) -> Vec<String> {
             let now = present
                 .get(file)
                 .map_or("no longer exists".to_owned(), |n| format!("now has {}", grouped(*n)));
-            format!("{file} had {} when the cell ended, but {now}.", pluralised(*lines, "line"))
+            format!("{file} had {} when the cell ended, but {now}.", counted(*lines, "line"))
         })
         .collect()
 }
@@ -155,13 +155,13 @@ fn step_problems(step: &StepRecord, measured: Option<&StepMeasurements>) -> Vec<
         problems.push(format!(
             "In step {name}, kab reached a limit of the operating system (open files, ports or \
              memory) and did not send {}.",
-            pluralised(*count, "operation")
+            counted(*count, "operation")
         ));
     }
     if let Some(count) = measured.classes.get("proxy-failed") {
         problems.push(format!(
             "In step {name}, kab got no connection through the proxy and did not send {}.",
-            pluralised(*count, "operation")
+            counted(*count, "operation")
         ));
     }
     if let Some(capacity) = &measured.capacity {
@@ -174,7 +174,7 @@ fn step_problems(step: &StepRecord, measured: Option<&StepMeasurements>) -> Vec<
         if ops.recorded != planned {
             problems.push(format!(
                 "Step {name} scheduled {}, but the operation log contains {}.",
-                pluralised(planned, "operation"),
+                counted(planned, "operation"),
                 grouped(ops.recorded)
             ));
         }
@@ -182,7 +182,7 @@ fn step_problems(step: &StepRecord, measured: Option<&StepMeasurements>) -> Vec<
     if let Some(delivery) = measured.delivery.as_ref().filter(|d| d.unknown > 0) {
         problems.push(format!(
             "{} of step {name} came from a subscriber that no step started.",
-            pluralised(delivery.unknown, "notification")
+            counted(delivery.unknown, "notification")
         ));
     }
     let late = measured.lateness.p99.or(measured.lateness.max).unwrap_or_default();
@@ -213,7 +213,7 @@ pub fn idle_writes(measured: &CellMeasurements, claims: &[Claim]) -> Vec<String>
                  placeholder such as `{{op}}` into the template.",
                 step.name,
                 grouped(ops.unchanged),
-                pluralised(writes, "acknowledged write")
+                counted(writes, "acknowledged write")
             )
         })
     };

@@ -4,11 +4,12 @@
 use std::collections::BTreeSet;
 
 use kab_evidence::results::Answer;
+use kab_scenario::renamed::current_path;
 
 use crate::measure::loss::{Loss, MAX_EXAMPLES, listed};
 use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::measure::watch::{EventCounts, Watch, WatchedGroup};
-use crate::values::value::{Value, grouped, pluralised};
+use crate::values::value::{Value, counted, grouped};
 
 /// A longer condition would hide the numbers of its sentence. `record.json` has all of it.
 const MAX_CONDITION_BYTES: usize = 80;
@@ -74,14 +75,14 @@ fn open_prediction(step: &StepMeasurements, name: &str) -> Option<String> {
 
 fn ops(step: &StepMeasurements, name: &str) -> Option<String> {
     let ops = step.ops.as_ref().filter(|ops| ops.recorded > 0)?;
-    let (count, what) = match name {
+    let (count, what) = match current_path(name).as_str() {
         "ops.ok" => (ops.ok, "acknowledged"),
         "ops.failed" if ops.failed == 0 => {
-            return Some(format!("none of {} failed", pluralised(ops.recorded, "operation")));
+            return Some(format!("none of {} failed", counted(ops.recorded, "operation")));
         }
         "ops.failed" => (ops.failed, "not applied"),
         "ops.indeterminate" => (ops.indeterminate, "left with an unknown outcome"),
-        "ops.dropped" | "ops.missed" => (ops.missed, "dropped by the load generator"),
+        "ops.dropped" => (ops.dropped, "dropped by the load generator"),
         _ => return None,
     };
     Some(format!("{} {what}", count_of(count, ops.recorded, "operation")))
@@ -103,7 +104,7 @@ fn watch(measured: &Watch, name: &str) -> Option<String> {
     if !named.is_empty() {
         return Some(format!("broken watch guarantees: {}", named.join(", ")));
     }
-    let arrived = pluralised(measured.account.delivered, "event");
+    let arrived = counted(measured.account.delivered, "event");
     (measured.account.delivered > 0)
         .then(|| format!("the {arrived} that arrived kept all watch guarantees"))
 }
@@ -146,8 +147,8 @@ fn delivery(step: &StepMeasurements, name: &str) -> Option<String> {
     let (writes, subscribers) = (measured.acknowledged, measured.subscribers);
     let expected = format!(
         "{} x {}",
-        pluralised(writes, "acknowledged write"),
-        pluralised(subscribers, "subscriber")
+        counted(writes, "acknowledged write"),
+        counted(subscribers, "subscriber")
     );
     let first = listed(&measured.first_lost);
     if let Some(condition) = &measured.condition {
@@ -159,7 +160,7 @@ fn delivery(step: &StepMeasurements, name: &str) -> Option<String> {
             0 => {
                 format!(
                     "{condition} was true after each of {}",
-                    pluralised(measured.expected, "write")
+                    counted(measured.expected, "write")
                 )
             }
             lost => format!(
@@ -275,14 +276,13 @@ fn latency(step: &StepMeasurements, name: &str) -> Option<String> {
     if let Some(time) = of.beyond_deadline(length?) {
         return Some(format!(
             "the {leaf} of the {} was {time}, the client's deadline",
-            pluralised(of.count, unit)
+            counted(of.count, unit)
         ));
     }
     if step.response.ok.count == 0 && ["response", "service"].contains(&group) {
-        return Some(format!("none of {} succeeded", pluralised(of.count, unit)));
+        return Some(format!("none of {} succeeded", counted(of.count, unit)));
     }
-    let text =
-        format!("{share} of the {} {done} {} of {since}", pluralised(of.count, unit), length?);
+    let text = format!("{share} of the {} {done} {} of {since}", counted(of.count, unit), length?);
     let range = of.interval.as_ref().and_then(|measured| measured.get(leaf));
     let bound = of.bound.as_ref().and_then(|measured| measured.get(leaf));
     let high = bound.and_then(|bound| bound.high);
@@ -299,7 +299,7 @@ fn latency(step: &StepMeasurements, name: &str) -> Option<String> {
 
 /// Formats `none of 800 operations was` or `2 of 800 operations were`.
 fn count_of(count: u64, total: u64, what: &str) -> String {
-    let total = pluralised(total, what);
+    let total = counted(total, what);
     match count {
         0 => format!("none of {total} was"),
         1 => format!("1 of {total} was"),
@@ -312,6 +312,6 @@ fn count_was(count: u64, what: &str) -> String {
     match count {
         0 => format!("no {what} was"),
         1 => format!("1 {what} was"),
-        _ => format!("{} were", pluralised(count, what)),
+        _ => format!("{} were", counted(count, what)),
     }
 }

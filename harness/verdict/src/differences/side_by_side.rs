@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use kab_evidence::folder::RunFolder;
 use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::{CellRecord, RunRecord};
+use kab_scenario::renamed::recorded_path;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -35,7 +36,7 @@ const NUMBERS: [&str; 27] = [
     "ops.ok",
     "ops.failed",
     "ops.indeterminate",
-    "ops.missed",
+    "ops.dropped",
     "response.p50",
     "response.interval.p50.low",
     "response.interval.p50.high",
@@ -54,8 +55,8 @@ const NUMBERS: [&str; 27] = [
     "cost.cpuPerOp",
     "cost.restCores",
     "cost.bytesPerOp",
-    "capacity.held",
-    "capacity.broke",
+    "capacity.passed",
+    "capacity.failed",
 ];
 
 /// One step of several systems.
@@ -204,7 +205,8 @@ fn numbers(measured: &CellMeasurements, step: &str) -> BTreeMap<String, f64> {
             Value::Flag(_) | Value::Number(_) | Value::Text(_) => return None,
         })
     };
-    // If no rate failed, `capacity.broke` is infinite, which JSON cannot represent.
-    let finite = |(name, value): (&str, f64)| value.is_finite().then(|| (name.to_owned(), value));
+    // If no rate failed, `capacity.failed` is infinite, which JSON cannot represent.
+    let finite =
+        |(name, value): (&str, f64)| value.is_finite().then(|| (recorded_path(name), value));
     NUMBERS.into_iter().filter_map(|name| Some((name, value(name)?))).filter_map(finite).collect()
 }

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+pub(crate) use kab_evidence::counts::counted;
 pub use kab_evidence::counts::grouped;
 use kab_evidence::measure::Measure;
 use schemars::JsonSchema;
@@ -85,19 +86,6 @@ pub fn significant(number: f64) -> String {
 pub fn to_count(count: f64) -> u64 {
     // The cast saturates, and maps NaN to 0.
     count.round() as u64
-}
-
-/// Formats a count with its noun: `1 write`, `2 writes`.
-pub(crate) fn pluralised(count: u64, what: &str) -> String {
-    if count == 1 {
-        return format!("1 {what}");
-    }
-    // The noun comes first in `write with an unknown outcome`, and last in `acknowledged write`.
-    let what = match what.split_once(" with") {
-        Some((noun, rest)) => format!("{noun}s with{rest}"),
-        None => format!("{what}s"),
-    };
-    format!("{} {what}", grouped(count))
 }
 
 /// Formats `share` as a percentage. Adds decimals so that only exactly 0 and 1 read as 0 % and 100

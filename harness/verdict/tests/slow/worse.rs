@@ -166,7 +166,7 @@ fn cell(index: usize, harms: &[Harm]) -> Synthetic {
         let outcome = if number < errors {
             Outcome::Failed
         } else if number < errors + drops {
-            Outcome::Missed
+            Outcome::Dropped
         } else {
             Outcome::Ok
         };

@@ -221,9 +221,9 @@ impl Synthetic {
             Outcome::Ok => ("http-201", 201),
             Outcome::Failed => ("http-400", 400),
             Outcome::Indeterminate => ("deadline", 0),
-            Outcome::Missed => ("in-flight-limit", 0),
+            Outcome::Dropped => ("in-flight-limit", 0),
         };
-        let was_sent = outcome != Outcome::Missed;
+        let was_sent = outcome != Outcome::Dropped;
         self.ops.push(OpRecord {
             op: id,
             step: "write".into(),

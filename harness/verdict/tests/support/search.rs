@@ -44,8 +44,8 @@ pub fn search(probes: &[(f64, ProbeResult, Parts, Outcome)]) -> Synthetic {
         hold: HOLD.into(),
         late_at_most: Duration::from_millis(10),
         probes: records,
-        held: Some(40.0),
-        broke: Some(80.0),
+        passed: Some(40.0),
+        failed: Some(80.0),
         ceiling: None,
         contradictions: Vec::new(),
         split: Vec::new(),
@@ -57,6 +57,8 @@ pub fn search(probes: &[(f64, ProbeResult, Parts, Outcome)]) -> Synthetic {
 }
 
 /// A probe that passes at 40/s.
-pub const HELD: (f64, ProbeResult, Parts, Outcome) = (40.0, ProbeResult::Held, PLAIN, Outcome::Ok);
+pub const HELD: (f64, ProbeResult, Parts, Outcome) =
+    (40.0, ProbeResult::Passed, PLAIN, Outcome::Ok);
 /// A probe that fails at 80/s.
-pub const BROKE: (f64, ProbeResult, Parts, Outcome) = (80.0, ProbeResult::Broke, SLOW, Outcome::Ok);
+pub const BROKE: (f64, ProbeResult, Parts, Outcome) =
+    (80.0, ProbeResult::Failed, SLOW, Outcome::Ok);

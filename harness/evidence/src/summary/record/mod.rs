@@ -190,8 +190,8 @@ pub struct CellRecord {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<LimitRecord>,
     /// The kinds of processes that may exit without invalidating the cell, such as `informer`.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub may_die: Vec<String>,
+    #[serde(rename = "mayDie", default, skip_serializing_if = "Vec::is_empty")]
+    pub tolerated_exits: Vec<String>,
     /// The steps that were started, in order.
     pub steps: Vec<StepRecord>,
     /// Load of the machine during the cell; none if the cell started no step.

@@ -86,7 +86,7 @@ fn whiskers(curve: usize, latency: &Summary) -> Vec<Whisker> {
 /// Returns the charts of latency and outcomes over time, with the faults in `windows` marked.
 pub(super) fn overtime(step: &StepMeasurements, windows: &[FaultWindow]) -> Vec<Figure> {
     let is_telling = step.response.all.count >= MIN_SAMPLES
-        || step.ops.as_ref().is_some_and(|ops| ops.ok < ops.sent + ops.missed);
+        || step.ops.as_ref().is_some_and(|ops| ops.ok < ops.sent + ops.dropped);
     let Some(timeline) = step.timeline.as_ref().filter(|_| is_telling) else { return Vec::new() };
     let mut figures = Vec::new();
     if !timeline.response.is_empty() {
@@ -128,7 +128,7 @@ pub(super) fn overtime(step: &StepMeasurements, windows: &[FaultWindow]) -> Vec<
         ),
         ("open", ops.indeterminate, "unknown outcome"),
         ("bad", ops.failed, "failed"),
-        ("muted", ops.missed, "dropped"),
+        ("muted", ops.dropped, "dropped"),
     ];
     let legend: Vec<_> = known
         .iter()

@@ -40,6 +40,6 @@ fn ended(kind: &KindMeasurements) -> String {
         (ops.ok, "acknowledged"),
         (ops.failed, "failed"),
         (ops.indeterminate, "unknown outcome"),
-        (ops.missed, "dropped"),
+        (ops.dropped, "dropped"),
     ])
 }

@@ -20,7 +20,7 @@ pub(super) fn tiles(step: &StepMeasurements) -> Vec<Tile> {
             let rest = [
                 (ops.failed, "failed"),
                 (ops.indeterminate, "unknown outcome"),
-                (ops.missed, "dropped"),
+                (ops.dropped, "dropped"),
                 (ops.unrecorded, "unrecorded"),
             ];
             let rest = nonzero_counts(&rest);
@@ -158,8 +158,8 @@ pub(super) fn composition(step: &StepMeasurements) -> String {
     if ops.indeterminate > 0 {
         text.push_str(" One that reached its deadline counts with the time waited, which is less than it would have taken.");
     }
-    if ops.missed > 0 {
-        text.push_str(&format!(" {} dropped, and in no percentile.", operations_were(ops.missed)));
+    if ops.dropped > 0 {
+        text.push_str(&format!(" {} dropped, and in no percentile.", operations_were(ops.dropped)));
     }
     if let Some(found) = step.delivery.as_ref().filter(|found| found.lost > 0) {
         text.push_str(&format!(

@@ -43,7 +43,7 @@ pub fn account_for(
                 continue;
             }
             let intended = spec.start.plus(due.offset);
-            let outcome = if intended <= lost { Outcome::Indeterminate } else { Outcome::Missed };
+            let outcome = if intended <= lost { Outcome::Indeterminate } else { Outcome::Dropped };
             report.count(outcome, CLASS);
             oplog.append(OpRecord {
                 op: spec.work.op(due.index),

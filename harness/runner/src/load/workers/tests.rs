@@ -172,16 +172,16 @@ async fn the_operations_of_a_dead_worker_are_accounted_for() {
     report.merge(&lost::account_for(&spec, 2, &worker_log, at, &main).unwrap());
     main.finish().unwrap();
     assert_eq!((report.scheduled, report.reached), (200, 200));
-    assert!(report.missed > 0, "{report:?}");
-    assert_eq!(report.ok + report.failed + report.indeterminate + report.missed, 200);
+    assert!(report.dropped > 0, "{report:?}");
+    assert_eq!(report.ok + report.failed + report.indeterminate + report.dropped, 200);
     // Every scheduled operation is logged exactly once.
     let ops = oplogs(dir.path());
     let numbers: Vec<_> = ops.iter().map(|op| op.op.number()).collect();
     assert_eq!(numbers, (1_000..1_200).collect::<Vec<_>>());
-    let never_sent = |op: &&OpRecord| op.outcome == Outcome::Missed;
+    let never_sent = |op: &&OpRecord| op.outcome == Outcome::Dropped;
     assert!(ops.iter().filter(never_sent).all(|op| op.intended > at && op.class == "worker-lost"));
     let counted = ops.iter().filter(never_sent).count() as u64;
-    assert_eq!(counted, report.missed);
+    assert_eq!(counted, report.dropped);
     let mut by_class = BTreeMap::new();
     ops.iter().for_each(|op| *by_class.entry(op.class.clone()).or_insert(0) += 1);
     assert_eq!(by_class, report.classes);

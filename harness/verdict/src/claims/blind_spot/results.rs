@@ -6,7 +6,7 @@ use kab_evidence::results::{
 
 use super::{BlindSpot, Reading, UNKNOWN, Withdraws};
 use crate::measure::step_results::RecordedResults;
-use crate::values::value::{Value, grouped, pluralised};
+use crate::values::value::{Value, counted, grouped};
 
 pub(super) fn of(step: &RecordedResults, reading: &Reading<'_>) -> Vec<BlindSpot> {
     let kinds =
@@ -44,7 +44,7 @@ fn of_untried_access(step: &RecordedResults, reading: &Reading<'_>) -> Option<Bl
         worst: Some(reading.raised(untried)?),
         why: format!(
             "kab has not tried {} beyond the intent ({})",
-            pluralised(untried, "permission"),
+            counted(untried, "permission"),
             results.untried_names.unwrap_or_default()
         ),
         gap: reading.gap(&["untried"]),

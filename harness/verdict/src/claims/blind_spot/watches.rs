@@ -4,7 +4,7 @@ use super::{BlindSpot, Gap, Reading, UNKNOWN_TIME, Withdraws, loads};
 use crate::measure::measurements::CellMeasurements;
 use crate::measure::watch::{EventCounts, Watch};
 use crate::values::distribution::Summary;
-use crate::values::value::{Nanos, Value, pluralised};
+use crate::values::value::{Nanos, Value, counted};
 
 pub(super) fn of(step: &str, cell: &CellMeasurements, reading: &Reading<'_>) -> Vec<BlindSpot> {
     let Some(watch) = &cell.watch else { return Vec::new() };
@@ -61,7 +61,7 @@ fn of_delay(
         )),
         why: format!(
             "kab could not match {} with a write of a load, so their delay is unknown",
-            pluralised(unmatched, "event")
+            counted(unmatched, "event")
         ),
         gap,
         withdraws: Withdraws::AnyPass,

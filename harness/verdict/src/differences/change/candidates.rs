@@ -7,6 +7,7 @@ use kab_evidence::kinds::StepVerb;
 use kab_evidence::record::StepErrors;
 use kab_scenario::measure::{Counts, Declared, assumed_better, is_arithmetic};
 use kab_scenario::model::Better;
+use kab_scenario::renamed::current_path;
 
 use super::control::{CPU_PER_REQUEST, Control};
 use super::machine::{Slowdown, slowdowns};
@@ -33,7 +34,7 @@ const MAXIMUM: (&str, &str) = ("max", "maximum");
 const LOSSES: [(&str, &str); 6] = [
     ("ops.failed", "failed requests"),
     ("ops.indeterminate", "requests with unknown outcome"),
-    ("ops.missed", "dropped requests"),
+    ("ops.dropped", "dropped requests"),
     ("delivery.lost", "lost notifications"),
     ("delivery.duplicated", "duplicate notifications"),
     ("stored.missing", "missing objects"),
@@ -197,7 +198,7 @@ impl<'a> CellPair<'a> {
         let remedy = record.and_then(|cell| kab_scenario::model::remedy_of(&cell.axes));
         let headline =
             self.run.headline.as_ref().map(|of| of.value_for(&self.b.cell.system, remedy));
-        let mut selected = BTreeSet::from_iter(headline.map(str::to_owned));
+        let mut selected = BTreeSet::from_iter(headline.map(current_path));
         if let Some((path, of)) = headline.zip(self.run.headline.as_ref()) {
             self.add(path, of.what.clone(), Role::Headline, all);
         }
@@ -211,7 +212,7 @@ impl<'a> CellPair<'a> {
                 }
             };
             match step.verb {
-                StepVerb::Search => add("capacity.held", "highest rate that passed", Role::Other),
+                StepVerb::Search => add("capacity.passed", "highest rate that passed", Role::Other),
                 StepVerb::Load => {
                     for (latency, what) in LATENCIES {
                         for (statistic, label) in STATISTICS.into_iter().chain([MAXIMUM]) {

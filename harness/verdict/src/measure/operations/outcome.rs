@@ -44,8 +44,9 @@ pub struct Ops {
     #[schemars(transform = Measure::Lower)]
     pub indeterminate: u64,
     /// Dropped, because too many requests were in flight.
-    #[schemars(transform = Measure::Renamed("dropped"), transform = Measure::Lower)]
-    pub missed: u64,
+    #[schemars(transform = Measure::Lower)]
+    #[serde(rename = "missed")]
+    pub dropped: u64,
 }
 
 /// Operations per second.
@@ -94,7 +95,7 @@ pub fn ops<'a>(traces: impl Iterator<Item = &'a Trace>, step: Option<&StepRecord
             Outcome::Ok => &mut ops.ok,
             Outcome::Failed => &mut ops.failed,
             Outcome::Indeterminate => &mut ops.indeterminate,
-            Outcome::Missed => &mut ops.missed,
+            Outcome::Dropped => &mut ops.dropped,
         } += 1;
     }
     ops.unrecorded = scheduled.unwrap_or(0).saturating_sub(ops.recorded);

@@ -78,7 +78,7 @@ pub(crate) fn compare<'a>(
                 }
             }
             Outcome::Indeterminate => stored.indeterminate_present += u64::from(is_stored),
-            Outcome::Failed | Outcome::Missed => stored.failed_present += u64::from(is_stored),
+            Outcome::Failed | Outcome::Dropped => stored.failed_present += u64::from(is_stored),
         }
     }
     stored.missing = stored.expected - stored.present;

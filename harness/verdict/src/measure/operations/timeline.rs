@@ -94,7 +94,8 @@ pub struct OutcomeCounts {
     /// Perhaps applied.
     pub indeterminate: u64,
     /// Dropped.
-    pub missed: u64,
+    #[serde(rename = "missed")]
+    pub dropped: u64,
     /// Acknowledged, but no subscriber was notified.
     pub undelivered: u64,
     /// The 99th percentile of their response times, from 100 operations on. Earlier versions did not store it.
@@ -186,7 +187,7 @@ fn outcomes<'a>(
             Outcome::Ok => &mut bucket.ok,
             Outcome::Failed => &mut bucket.failed,
             Outcome::Indeterminate => &mut bucket.indeterminate,
-            Outcome::Missed => &mut bucket.missed,
+            Outcome::Dropped => &mut bucket.dropped,
         } += 1;
         let undelivered = has_subscribers && acknowledged(&trace) && trace.receipts.is_empty();
         bucket.undelivered += u64::from(undelivered);

@@ -7,6 +7,7 @@ use kab_evidence::kinds::StepVerb;
 use kab_scenario::condition::context;
 use kab_scenario::measure::{is_arithmetic, number};
 use kab_scenario::model::{Claim, Headline, HeadlineUnit, remedy_of};
+use kab_scenario::renamed::current_path;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -197,8 +198,8 @@ fn computed(paths: &Paths, text: &str) -> Option<Value> {
 
 /// Returns `STEP.capacity` if `path` is `STEP.capacity.passed`, or its old name.
 pub(crate) fn search_of(path: &str) -> Option<&str> {
-    let search = path.strip_suffix(".passed").or_else(|| path.strip_suffix(".held"))?;
-    search.ends_with("capacity").then_some(search)
+    let (search, _) = path.rsplit_once('.')?;
+    current_path(path).ends_with("capacity.passed").then_some(search)
 }
 
 /// Formats `value`. Counts get their total, and size limits stay exact.
@@ -226,7 +227,8 @@ fn text(path: &str, value: &Value, of: &CellMeasurements, paths: &Paths) -> Stri
 
 /// Returns the paths that can hold the total for the count at `path`, in order of preference.
 pub(crate) fn total_paths(path: &str) -> Vec<String> {
-    let mut parts = path.rsplit('.');
+    let current = current_path(path);
+    let mut parts = current.rsplit('.');
     let (leaf, group) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
     let above = |levels: usize| {
         let mut parts: Vec<_> = path.split('.').collect();
@@ -234,7 +236,7 @@ pub(crate) fn total_paths(path: &str) -> Vec<String> {
         parts.join(".")
     };
     let names: &[&str] = match (group, leaf) {
-        ("ops", "ok" | "failed" | "indeterminate" | "dropped" | "missed") => &["scheduled", "sent"],
+        ("ops", "ok" | "failed" | "indeterminate" | "dropped") => &["scheduled", "sent"],
         ("delivery", "lost" | "delivered") | ("stored", "missing" | "present") => &["expected"],
         ("watch" | "watched", "delivered" | "lost" | "coalesced" | "cutOff" | "pending") => {
             &["expected"]

@@ -66,14 +66,14 @@ fn disagreement(
         return Some(format!("Probe {name} is missing in the operation log."));
     };
     let (evaluated, why) = match objective.evaluate(measured) {
-        ProbeOutcome::Passed => (ProbeResult::Held, String::new()),
-        ProbeOutcome::Failed(why) => (ProbeResult::Broke, format!(": {why}")),
+        ProbeOutcome::Passed => (ProbeResult::Passed, String::new()),
+        ProbeOutcome::Failed(why) => (ProbeResult::Failed, format!(": {why}")),
         ProbeOutcome::Invalid(why) => (ProbeResult::Invalid, format!(": {why}")),
     };
     (evaluated != probe.outcome).then(|| {
         let label = |result| match result {
-            ProbeResult::Held => "passed",
-            ProbeResult::Broke => "failed",
+            ProbeResult::Passed => "passed",
+            ProbeResult::Failed => "failed",
             ProbeResult::Invalid => "invalid",
         };
         format!(

@@ -62,10 +62,10 @@ impl Objective {
                 grouped(scheduled)
             ));
         }
-        if ops.missed > 0 {
+        if ops.dropped > 0 {
             return ProbeOutcome::Failed(format!(
                 "{} of {} operations were dropped: too many requests were in flight",
-                grouped(ops.missed),
+                grouped(ops.dropped),
                 grouped(scheduled)
             ));
         }

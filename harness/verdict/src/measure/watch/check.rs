@@ -101,7 +101,7 @@ pub(super) fn check(
     watch.unplaced = logged.values().map(|writes| writes.unplaced(&seen)).sum();
     watch.lag = summary(&totals.lags);
     watch.unmatched = watch.groups.iter().map(|group| group.unmatched).sum();
-    watch.away = summary(&durations(&totals.outages));
+    watch.disconnected = summary(&durations(&totals.outages));
     let name = |step: u16| joined.steps.get(usize::from(step)).cloned();
     let lag_by_step =
         totals.lag_by_step.iter().filter_map(|(step, lags)| Some((name(*step)?, summary(lags))));
@@ -166,7 +166,7 @@ impl GroupTotals {
         }
         let over_time = Some(self.outages.over_time());
         let outages = self.outages.finish();
-        let away = summary(&durations(&outages));
+        let disconnected = summary(&durations(&outages));
         totals.lags.merge(&self.lags);
         totals.outages.extend(outages);
         WatchedGroup {
@@ -179,7 +179,7 @@ impl GroupTotals {
             streams: self.streams,
             lag: summary(&self.lags),
             unmatched: Some(self.unmatched),
-            away,
+            disconnected,
             over_time,
         }
     }

@@ -7,7 +7,7 @@ use kab_evidence::watch::StreamEnd;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::values::value::{grouped, pluralised};
+use crate::values::value::{counted, grouped};
 
 /// Expected events by outcome. A watcher should receive each change after the resourceVersion at
 /// which it started.
@@ -77,7 +77,7 @@ impl EventCounts {
         let causes = causes.into_iter().filter(|(count, _)| *count > 0);
         let causes: Vec<_> =
             causes.map(|(count, cause)| format!("for {}, {cause}", grouped(count))).collect();
-        let events = pluralised(self.unchecked(), "event");
+        let events = counted(self.unchecked(), "event");
         (!causes.is_empty()).then(|| format!("{events} did not arrive ({})", causes.join("; ")))
     }
 

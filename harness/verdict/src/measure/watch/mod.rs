@@ -83,8 +83,8 @@ pub struct Watch {
     /// Time disconnected: from the unexpected end of a stream until the next one.
     #[serde(default)]
     #[schemars(transform = Measure::Without(NO_INTERVALS))]
-    #[schemars(transform = Measure::Renamed("disconnected"))]
-    pub away: Summary,
+    #[serde(rename = "away")]
+    pub disconnected: Summary,
     /// Order of events across kinds; none if one kind was watched.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub across: Option<CrossKindOrder>,
@@ -140,8 +140,8 @@ pub struct WatchedGroup {
     /// From the end of a stream until its watcher had another.
     #[serde(default)]
     #[schemars(transform = Measure::Without(NO_INTERVALS))]
-    #[schemars(transform = Measure::Renamed("disconnected"))]
-    pub away: Summary,
+    #[serde(rename = "away")]
+    pub disconnected: Summary,
     /// Their connections over time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(transform = Measure::Hidden)]
@@ -166,8 +166,8 @@ pub struct Watched {
     pub recovery: Option<Recovery>,
     /// Time until the next stream.
     #[schemars(transform = Measure::Without(NO_INTERVALS))]
-    #[schemars(transform = Measure::Renamed("disconnected"))]
-    pub away: Summary,
+    #[serde(rename = "away")]
+    pub disconnected: Summary,
 }
 
 impl Watch {
@@ -189,7 +189,7 @@ impl Watch {
             ended: outages.len() as u64,
             relisted: outages.iter().filter(|outage| outage.relisted).count() as u64,
             recovery: Some(Recovery::of(outages.iter().copied())),
-            away: check::summary(&outages::durations(outages)),
+            disconnected: check::summary(&outages::durations(outages)),
         }
     }
 

@@ -15,6 +15,7 @@ use kab_evidence::kinds::StepVerb;
 use kab_evidence::watch::WatchClient;
 use kab_scenario::measure::{Kind, ROOTS};
 use kab_scenario::measured;
+use kab_scenario::renamed::recorded_path;
 use serde_json::{Value as Json, json};
 
 use crate::measure::measurements::{CellMeasurements, StepMeasurements};
@@ -96,9 +97,8 @@ impl Paths {
         self.verb(&step.name, &StepVerb::Search, &json!(view::Search::new(step)));
         if step.capacity.as_ref().is_some_and(view::never_failed) {
             let limit = Value::PerSecond(f64::INFINITY);
-            for name in ["failed", "broke"] {
-                self.0.insert(format!("{}.capacity.{name}", step.name), Some(limit.clone()));
-            }
+            let path = format!("{}.capacity.failed", step.name);
+            self.0.extend([(recorded_path(&path), Some(limit.clone())), (path, Some(limit))]);
         }
     }
 

@@ -174,7 +174,7 @@ fn lost_has_no_value_if_no_event_was_expected() {
 fn a_search_in_which_no_rate_failed_has_no_upper_limit() {
     let mut step = complete_step("search");
     let found = &mut step.capacity.as_mut().unwrap().found;
-    (found.broke, found.ceiling) = (None, None);
+    (found.failed, found.ceiling) = (None, None);
     let paths = Paths::unprefixed(&step);
     for name in ["capacity.failed", "capacity.broke"] {
         assert_eq!(paths.get(name), Some(Value::PerSecond(f64::INFINITY)));

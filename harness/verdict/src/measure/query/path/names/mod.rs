@@ -141,11 +141,10 @@ fn fields(prefix: &str, schema: &Json, unit: Option<&str>, comments: &mut Commen
         if field["x-claims"] == false || type_of(&field) == "array" {
             continue;
         }
-        let (name, old) = match field["x-name"].as_str() {
-            Some(name) => (leaked(name), Some(leaked(stored))),
-            None => (leaked(stored), field["x-old-name"].as_str().map(leaked)),
-        };
-        let path = format!("{prefix}{name}");
+        let path = renamed::current_path(&format!("{prefix}{stored}"));
+        let old_path = renamed::recorded_path(&path);
+        let name = leaked(&path[prefix.len()..]);
+        let old = (old_path != path).then(|| leaked(&old_path[prefix.len()..]));
         if texts(&schema["x-lower-keys"]).contains(&name) {
             field["x-better"] = json!(Better::Lower);
         } else if field["x-better"].is_null() {
@@ -190,8 +189,9 @@ fn a_field_is_a_measurement_with_its_unit_and_its_comment() {
         #[schemars(transform = Measure::Lower)]
         sent_twice: Option<u64>,
         took: Option<crate::Nanos>,
-        #[schemars(transform = Measure::Bytes, transform = Measure::Renamed("size"))]
-        length: u64,
+        #[schemars(transform = Measure::Bytes)]
+        #[serde(rename = "away")]
+        disconnected: u64,
         #[schemars(transform = Measure::Hidden)]
         step: String,
         examples: Vec<String>,
@@ -201,8 +201,8 @@ fn a_field_is_a_measurement_with_its_unit_and_its_comment() {
     let expected = &[
         ("sentTwice", Kind::Directed(Better::Lower, &Kind::Int)),
         ("took", Kind::Duration),
-        ("size", Kind::Bytes),
-        ("length", Kind::Old("size")),
+        ("disconnected", Kind::Bytes),
+        ("away", Kind::Old("disconnected")),
     ];
     assert_eq!(found, Kind::Group(expected));
     assert_eq!(comments["a.sentTwice"], "Sent twice.");

@@ -56,7 +56,7 @@ struct Components {
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct Host {
-    #[schemars(transform = Measure::Cores, transform = Measure::OldName("foreignCores"))]
+    #[schemars(transform = Measure::Cores)]
     background_cores: f64,
     #[schemars(transform = Measure::Share)]
     steal: f64,

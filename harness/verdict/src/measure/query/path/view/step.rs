@@ -157,11 +157,11 @@ pub struct Search<'a> {
 #[serde(rename_all = "camelCase")]
 struct Limit {
     /// The highest rate that met the objective; 0 if a complete search found none.
-    #[schemars(transform = Measure::Rate, transform = Measure::OldName("held"))]
+    #[schemars(transform = Measure::Rate)]
     #[schemars(transform = Measure::Higher)]
     passed: Option<f64>,
     /// The lowest rate that did not. See also [`never_failed`].
-    #[schemars(transform = Measure::Rate, transform = Measure::OldName("broke"))]
+    #[schemars(transform = Measure::Rate)]
     #[schemars(transform = Measure::Higher)]
     failed: Option<f64>,
     probes: usize,
@@ -173,8 +173,8 @@ struct Limit {
 impl<'a> Search<'a> {
     pub fn new(step: &'a StepMeasurements) -> Self {
         let capacity = step.capacity.as_ref().map(|Capacity { found, .. }| Limit {
-            passed: found.held.or((found.complete && !found.probes.is_empty()).then_some(0.0)),
-            failed: found.broke,
+            passed: found.passed.or((found.complete && !found.probes.is_empty()).then_some(0.0)),
+            failed: found.failed,
             probes: found.probes.len(),
             contradictions: found.contradictions.len(),
             generator_limited: found.ceiling.is_some(),
@@ -188,5 +188,5 @@ impl<'a> Search<'a> {
 /// has no number for that.
 pub fn never_failed(of: &Capacity) -> bool {
     let found = &of.found;
-    found.complete && !found.probes.is_empty() && found.ceiling.is_none() && found.broke.is_none()
+    found.complete && !found.probes.is_empty() && found.ceiling.is_none() && found.failed.is_none()
 }

@@ -73,16 +73,6 @@ fn export_part(clusters: &Clusters, selection: &str, file: &str) -> String {
     output
 }
 
-/// The earlier script does not look up outside owners, so they need not exist in the old cluster.
-fn export_with_earlier_script(clusters: &Clusters) {
-    let arguments = format!("export {V1} v1.gz --context old");
-    assert_exit(
-        &clusters.command(&format!("{EARLIER}/backup.py"), &arguments).output().unwrap(),
-        0,
-    );
-}
-
-#[track_caller]
 fn restore(clusters: &Clusters, context: &str, code: i32) -> String {
     run(clusters, &format!("restore {V1} v1.gz --context {context}"), code)
 }
@@ -437,7 +427,8 @@ fn a_repeat_adds_only_the_missing_owner(clusters: &Clusters) {
             "late?ü x (v1) was already deleted",
         ],
     );
-    export_with_earlier_script(clusters);
+    // The earlier script exported these objects without looking up their owners, which the old cluster lacks.
+    clusters.shell.succeeds(&format!("gzip < {EARLIER}/export-with-outside-owners.jsonl > v1.gz"));
     let output = restore(clusters, "new", 1);
     let restored = clusters.survivors();
     for (name, _, message) in owners {

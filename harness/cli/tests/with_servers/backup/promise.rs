@@ -1,6 +1,7 @@
 //! Restores generated graphs, and checks with kubectl that each live object survives the garbage collector.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 use std::hash::{BuildHasher, RandomState};
 
 use kab_test_needs::needs;
@@ -11,17 +12,20 @@ use serde_json::{Value, json};
 
 use super::SCRIPT;
 use super::clusters::{
-    BETA, Clusters, EARLIER, FINALIZER, Objects, SECRET, V1, V2, is_deleting, references,
+    BETA, Clusters, FINALIZER, Objects, SECRET, V1, V2, is_deleting, references,
 };
 use super::graphs::{Arrival, Graph, any_graph};
 use crate::common::{KabOutput, KabProcess, assert_exit};
 
 const SEEDED_GRAPHS: usize = 3;
+/// Where the script gives a reference the UID of the restored owner.
+const NEW_UID: &str = r#" | {"uid": uid(owner)}"#;
+
 const NIGHTLY_GRAPHS: u64 = 200;
 
 #[derive(Debug)]
 struct Fault {
-    is_silent_loss: bool,
+    is_loss: bool,
     message: String,
 }
 
@@ -152,15 +156,12 @@ impl Export {
     }
 
     fn check(&self, restore: &KabOutput, new: &Objects) -> Result<(), Fault> {
-        let fault = |is_silent_loss, message: String| {
-            Err(Fault { is_silent_loss, message: format!("{message}\n{}", restore.stderr) })
+        let fault = |is_loss, message: String| {
+            Err(Fault { is_loss, message: format!("{message}\n{}", restore.stderr) })
         };
         for (key, object) in &self.remaining {
             if !new.contains_key(key) {
-                return fault(
-                    restore.code == Some(0) && !is_deleting(object),
-                    format!("{key} is lost"),
-                );
+                return fault(!is_deleting(object), format!("{key} is lost"));
             }
         }
         for (key, object) in &self.remaining {
@@ -240,8 +241,7 @@ fn try_graph(
     };
     let mut results = Vec::new();
     for export in exports.iter().filter(|export| !export.objects.is_empty()) {
-        let leaves_out_objects = exports.iter().all(|export| !export.objects.is_empty());
-        let is_incomplete = script == SCRIPT && leaves_out_objects;
+        let is_incomplete = exports.iter().all(|export| !export.objects.is_empty());
         let messages = assert_exit(
             &clusters.command(script, &export.arguments("export", "old")).output().unwrap(),
             is_incomplete.into(),
@@ -319,19 +319,27 @@ pub fn seeded_graphs_survive(clusters: &Clusters) {
 
 #[needs(nightly)]
 #[test]
-fn random_graphs_survive_but_not_with_the_earlier_script() {
+fn random_graphs_survive_but_not_with_a_planted_fault() {
     let clusters = Clusters::start();
     let first_seed = std::env::var("KAB_TEST_SEED")
         .map_or_else(|_| RandomState::new().hash_one(0) >> 32, |seed| seed.parse().unwrap());
     let tally = search(&clusters, first_seed..first_seed + NIGHTLY_GRAPHS);
     assert!(tally.values().all(|&count| count > 0));
 
-    let earlier = format!("{EARLIER}/backup.py");
-    let loses_silently = |seed| {
-        try_graph(&clusters, &earlier, &graph(seed), &mut Tally::new()).is_err_and(|fault| {
-            eprintln!("the earlier script, seed {seed}: {}", fault.message);
-            fault.is_silent_loss
+    // This copy restores the references with their old UIDs.
+    let planted = tempfile::NamedTempFile::new().unwrap().into_temp_path();
+    let original = format!("{}/../../{SCRIPT}", env!("CARGO_MANIFEST_DIR"));
+    let script = fs::read_to_string(&original).unwrap();
+    assert!(script.contains(NEW_UID));
+    fs::write(&planted, script.replace(NEW_UID, "")).unwrap();
+    fs::set_permissions(&planted, fs::metadata(&original).unwrap().permissions()).unwrap();
+    let loses_an_object = |seed| {
+        let result =
+            try_graph(&clusters, planted.to_str().unwrap(), &graph(seed), &mut Tally::new());
+        result.is_err_and(|fault| {
+            eprintln!("the planted fault, seed {seed}: {}", fault.message);
+            fault.is_loss
         })
     };
-    assert!((1..=NIGHTLY_GRAPHS).any(loses_silently));
+    assert!((1..=NIGHTLY_GRAPHS).any(loses_an_object));
 }

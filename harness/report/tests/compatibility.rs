@@ -207,3 +207,9 @@ fn a_run_of_b30c9540_keeps_its_verdicts_its_fields_and_its_disk() {
 fn a_run_of_4f9742bc_keeps_its_verdicts_its_fields_and_the_time_of_an_awaited_error() {
     assert_suite_kept("4f9742bc", "waits", "gone.response.max = 2.43 ms");
 }
+
+/// Its scenario has old names. Of its `--set` paths, one has moved, one names no step, and one another verb.
+#[test]
+fn a_run_of_0d2030e1_keeps_its_verdicts_despite_old_names_and_dead_paths() {
+    assert_suite_kept("0d2030e1", "defrag-stall", "None of 10 operations was dropped");
+}

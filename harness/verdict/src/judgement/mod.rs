@@ -9,6 +9,7 @@ use serde::Serialize;
 
 pub use run::Judged;
 pub(crate) use run::Run;
+pub(crate) use run::is_ended_by_kill;
 
 /// What a result means for a job, the worst first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]

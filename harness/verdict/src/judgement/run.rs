@@ -156,7 +156,7 @@ impl<'a> Run<'a> {
                 if !applies_in(claim, cell) || self.has_verdict(claim, cell) {
                     continue;
                 }
-                let judgement = if claim.control && cell.cut_short.is_some() {
+                let judgement = if is_ended_by_kill(claim, cell) {
                     Judgement::Excused(Excuse::Killed)
                 } else {
                     Judgement::NotTested
@@ -246,4 +246,9 @@ impl<'a> Run<'a> {
         let mut verdicts = self.record.verdicts.iter();
         verdicts.any(|verdict| verdict.claim == claim.id && verdict.cell == cell.id)
     }
+}
+
+/// A kill ends the control checks of its cell without a verdict. The other claims report the kill.
+pub(crate) fn is_ended_by_kill(claim: &Claim, cell: &CellRecord) -> bool {
+    claim.control && cell.cut_short.is_some()
 }

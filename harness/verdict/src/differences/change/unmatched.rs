@@ -6,7 +6,7 @@ use serde::{Serialize, Serializer};
 
 use super::limit::limits;
 use crate::findings::results::RunResults;
-use crate::judgement::{Excuse, Judgement};
+use crate::judgement::{Excuse, Judgement, is_ended_by_kill};
 
 /// Something that was not compared. In JSON, it is only its note.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -123,10 +123,10 @@ pub(crate) fn of_runs(a: &RunResults, b: &RunResults) -> Vec<Unmatched> {
 
 /// Lists the claims of a valid `cell` that B has lost, or that neither side decides.
 fn claims(a: &RunResults, b: &RunResults, cell: &str) -> Vec<(Lack, String)> {
-    // A cell beyond a limit keeps only some of its claims, and a kill ends the control checks. The other claims report that.
+    // A cell beyond a limit keeps only some of its claims.
     let record = b.record.cells.iter().find(|own| own.id == cell);
     let is_left_out = |claim: &Claim| {
-        record.is_some_and(|own| own.limit.is_some() || claim.control && own.cut_short.is_some())
+        record.is_some_and(|own| own.limit.is_some() || is_ended_by_kill(claim, own))
     };
     let mut lacks = Vec::new();
     for verdict in a.record.verdicts.iter().filter(|verdict| verdict.cell == cell) {

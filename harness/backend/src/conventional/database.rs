@@ -35,6 +35,10 @@ impl Database {
         let server = connect(admin).await?;
         let failed = DatabaseError::sql("creating roles and a database");
         let (gateway, relay) = (secret(), secret());
+        // Before the first write, so that a wrong URL leaves nothing on the server.
+        let database_admin = rewrite_url(admin, None, &name)?;
+        let gateway_url = rewrite_url(admin, Some((&format!("{name}_gateway"), &gateway)), &name)?;
+        let relay_url = rewrite_url(admin, Some((&format!("{name}_relay"), &relay)), &name)?;
         // These statements cannot take parameters. The generated values are hexadecimal, so they
         // are safe.
         let roles = format!(
@@ -59,9 +63,9 @@ impl Database {
         };
         created.await.map_err(failed)?;
         let database = Self {
-            database_admin: rewrite_url(admin, None, &name)?,
-            gateway: rewrite_url(admin, Some((&format!("{name}_gateway"), &gateway)), &name)?,
-            relay: rewrite_url(admin, Some((&format!("{name}_relay"), &relay)), &name)?,
+            database_admin,
+            gateway: gateway_url,
+            relay: relay_url,
             admin: admin.to_owned(),
             name,
         };
@@ -199,19 +203,29 @@ async fn connect(url: &str) -> Result<Connection, DatabaseError> {
     Ok(Connection(client, task))
 }
 
-/// Replaces the database in `url`, and also user and password if given.
+/// Replaces the database in `url`, and also user and password if given. The crate `url` would reject some URLs that
+/// PostgreSQL's clients accept, such as one with several hosts.
 fn rewrite_url(
     url: &str,
     user: Option<(&str, &str)>,
     database: &str,
 ) -> Result<String, DatabaseError> {
-    let mut url = url::Url::parse(url).map_err(|_| DatabaseError::InvalidUrl)?;
-    url.set_path(database);
-    if let Some((user, password)) = user {
-        url.set_username(user).map_err(|()| DatabaseError::InvalidUrl)?;
-        url.set_password(Some(password)).map_err(|()| DatabaseError::InvalidUrl)?;
+    let (scheme, rest) = url.split_once("://").ok_or(DatabaseError::InvalidUrl)?;
+    let (location, options) = match rest.split_once('?') {
+        Some((location, options)) => (location, format!("?{options}")),
+        None => (rest, String::new()),
+    };
+    let (credentials, location) = location.rsplit_once('@').unwrap_or(("", location));
+    let host = location.split_once('/').map_or(location, |(host, _)| host);
+    let credentials = match user {
+        Some((user, password)) => format!("{user}:{password}@"),
+        None if credentials.is_empty() => String::new(),
+        None => format!("{credentials}@"),
+    };
+    if host.is_empty() {
+        return Err(DatabaseError::InvalidUrl);
     }
-    Ok(url.into())
+    Ok(format!("{scheme}://{credentials}{host}/{database}{options}"))
 }
 
 #[cfg(test)]
@@ -230,6 +244,10 @@ mod tests {
             "postgres://postgres:se%40cret@127.0.0.1:5432/kab_1?connect_timeout=5"
         );
         assert_eq!(rewrite_url("postgres://host", None, "d").unwrap(), "postgres://host/d");
+        assert_eq!(
+            rewrite_url("postgres://me:a/b#c@one:5432,two:5432/postgres", None, "d").unwrap(),
+            "postgres://me:a/b#c@one:5432,two:5432/d"
+        );
         assert!(rewrite_url("host=127.0.0.1 user=x", None, "d").is_err());
     }
 

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use crate::check::schema;
 use crate::diagnostic::problem::{Problem, Problems};
 use crate::diagnostic::source::{Place, Source};
-use crate::diagnostic::suggest::{nearest, suggestion};
+use crate::diagnostic::suggest::{by_similarity, nearest};
 use crate::expand::parameters::is_field;
 use crate::load::{Loaded, load};
 use crate::parse::built_in;
@@ -293,10 +293,11 @@ fn find(path_or_name: &str) -> Result<(String, String), Problem> {
         return Ok((format!("built-in/suites/{name}.yaml"), text.to_owned()));
     }
     let names = suites(Path::new(catalogue::FOLDER));
+    let scenario = catalogue::is_built_in(path_or_name).then(|| path_or_name.to_owned());
+    let similar = by_similarity(path_or_name, names.iter().map(String::as_str).collect());
+    let similar = similar.into_iter().map(|name| format!("{PREFIX}{name}"));
+    let meant = scenario.into_iter().chain(suggest_suite(path_or_name)).chain(similar);
     let source = Source::new("SUITE", path_or_name);
     Err(Problem::new(Place::new(&source, 0..path_or_name.len()), "this suite does not exist")
-        .maybe_help(
-            suggest_suite(path_or_name)
-                .or_else(|| suggestion(path_or_name, names.iter().map(String::as_str))),
-        ))
+        .help(catalogue::did_you_mean(meant)))
 }

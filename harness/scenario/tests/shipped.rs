@@ -229,9 +229,20 @@ fn an_unknown_name_suggests_its_family() {
         ("etcd-size", "`suite:etcd`"),
         ("conflict", "`suite:conflicts`"),
         ("watch-storms", "`watch-storm`"),
+        ("your-crd", "`suite:your-crd`"),
     ] {
         let error = kab_scenario::load(name, &[]).unwrap_err().render(kab_scenario::Style::Plain);
         assert!(error.contains(&format!("did you mean {meant}, ")), "{error}");
+    }
+}
+
+#[test]
+fn an_unknown_suite_suggests_names_that_can_be_run() {
+    for (name, meant) in
+        [("watch", "`suite:watches`"), ("quik", "`suite:quick`"), ("quickstart", "`quickstart`")]
+    {
+        let error = load_suite(name, &[], &[]).unwrap_err().render(kab_scenario::Style::Plain);
+        assert!(error.contains(&format!("did you mean {meant}, `suite:")), "{error}");
     }
 }
 

@@ -52,7 +52,7 @@ fn groups(folder: &Path, entries: &[Entry]) -> Vec<(String, Vec<Row>)> {
         ("Your first run".to_owned(), vec![suite("quick", "")]),
         ("The five families".to_owned(), FAMILIES.map(|name| suite(name, "")).into()),
         (
-            "Your own CRD and operator; `kab init` writes the FILE".to_owned(),
+            "Your own CRD and operator; see `kab init --help` for the FILE".to_owned(),
             OWN_PROJECT.map(|(name, option)| suite(name, option)).into(),
         ),
     ];

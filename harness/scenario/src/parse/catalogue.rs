@@ -1,6 +1,7 @@
 //! Resolves a scenario argument to a file or a built-in scenario. A file in `./scenarios` takes
 //! precedence over a built-in scenario of the same name.
 
+use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
 use crate::diagnostic::problem::Problem;
@@ -35,6 +36,15 @@ pub(crate) fn is_name(path_or_name: &str) -> bool {
     !path_or_name.contains(['/', '\\']) && stem(path_or_name) == path_or_name
 }
 
+/// Suggests the first three different `names`, each of which `kab run` must accept.
+pub(crate) fn did_you_mean(names: impl Iterator<Item = String>) -> String {
+    let mut seen = HashSet::new();
+    let names: Vec<_> =
+        names.filter(|name| seen.insert(name.clone())).take(MAX_SUGGESTIONS).collect();
+    let names: Vec<_> = names.iter().map(String::as_str).collect();
+    format!("did you mean {}? `kab list` shows more", alternatives(&names))
+}
+
 /// Locates a scenario. The error suggests similar names.
 pub(crate) fn find(path_or_name: &str) -> Result<Origin, Problem> {
     let given = Path::new(path_or_name);
@@ -62,14 +72,12 @@ pub(crate) fn find(path_or_name: &str) -> Result<Origin, Problem> {
         let mut names: Vec<_> = names.collect();
         names.sort_unstable();
         names.dedup();
-        let is_typo = nearest(path_or_name, names.iter().copied()).is_some();
-        let suite = crate::suite::suggest_suite(path_or_name).filter(|_| !is_typo);
-        let similar = suite.iter().map(String::as_str).chain(by_similarity(path_or_name, names));
-        let similar: Vec<_> = similar.take(MAX_SUGGESTIONS).collect();
-        Problem::new(place, format!("no scenario is named `{path_or_name}`")).help(format!(
-            "did you mean {}? `kab list` shows all scenarios",
-            alternatives(&similar)
-        ))
+        let is_suite = built_in::suites().any(|(name, _)| name == path_or_name);
+        let is_typo = !is_suite && nearest(path_or_name, names.iter().copied()).is_some();
+        let suite = if is_typo { None } else { crate::suite::suggest_suite(path_or_name) };
+        let similar = by_similarity(path_or_name, names).into_iter().map(str::to_owned);
+        Problem::new(place, format!("no scenario is named `{path_or_name}`"))
+            .help(did_you_mean(suite.into_iter().chain(similar)))
     } else {
         let folder = given.parent().filter(|p| !p.as_os_str().is_empty()).unwrap_or(Path::new("."));
         let files = yaml_files(folder);

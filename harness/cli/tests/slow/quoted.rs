@@ -170,7 +170,7 @@ fn the_calculator_allows_the_published_load_and_prints_what_its_runs_measured() 
         writes: measured(run, "write.rate.intended + cancel.rate.intended"),
         subscribers: measured(run, "watch.watchers"),
         streamed: true,
-        queued: true,
+        priority_level: true,
         ..Workload::default()
     });
     let cores = CostModel::published().predict(&load).cores;
@@ -204,7 +204,7 @@ fn the_rules_allow_little_more_cpu_and_time_for_a_recovery_than_the_tests_passed
     assert!((1.05..=RULES.tested_cores).contains(&cores), "{cores}");
     // `design-bad-day` always recovered with 50 watchers, but not with 100.
     let is_quick = |subscribers: f64| {
-        let load = Workload { subscribers, streamed: true, queued: true, ..proven };
+        let load = Workload { subscribers, streamed: true, priority_level: true, ..proven };
         RULES.is_quick(&CostModel::published().predict(&load).restart)
     };
     assert_eq!([50.0, 60.0, 100.0].map(is_quick), [true, false, false]);

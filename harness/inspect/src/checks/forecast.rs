@@ -75,7 +75,7 @@ pub fn predict(snapshot: &Snapshot, kind: &Kind) -> Option<Prediction> {
     predict_with(snapshot, kind, false)
 }
 
-fn predict_with(snapshot: &Snapshot, kind: &Kind, queued: bool) -> Option<Prediction> {
+fn predict_with(snapshot: &Snapshot, kind: &Kind, priority_level: bool) -> Option<Prediction> {
     let Shape { bytes, fields, structure } = kind.objects.mean_shape()?;
     let watches = watches(snapshot, kind);
     let namespaces = kind.objects.per_namespace.len().max(1) as f64;
@@ -90,7 +90,7 @@ fn predict_with(snapshot: &Snapshot, kind: &Kind, queued: bool) -> Option<Predic
             subscribers: subscribers as f64,
             selected: Some(selected),
             versions: Some(kind.caches() as f64),
-            queued,
+            priority_level,
             ..Workload::default()
         })
     };
@@ -101,7 +101,8 @@ fn predict_with(snapshot: &Snapshot, kind: &Kind, queued: bool) -> Option<Predic
     let [large, small] =
         [with(watches.of_cluster, 1.0), with(watches.of_namespace, 1.0 / namespaces)];
     let [large, small] = [large.restart, small.restart];
-    let lists = if queued { large.lists.max(small.lists) } else { large.lists + small.lists };
+    let lists =
+        if priority_level { large.lists.max(small.lists) } else { large.lists + small.lists };
     all.restart.memory += lists - all.restart.lists;
     all.restart.lists = lists;
     all.restart.list_seconds = all.restart.list_seconds.max(large.list_seconds);

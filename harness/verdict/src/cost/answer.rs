@@ -35,12 +35,12 @@ impl CostModel {
 
     /// Returns true if LISTs instead of streamed lists would not fit, and kab has not tested such a load.
     fn fallback_is_risk(&self, workload: &Workload, limit: f64) -> bool {
-        let with_lists = |queued| {
-            self.predict(&Workload { streamed: false, queued, ..*workload }).restart.memory
+        let with_lists = |priority_level| {
+            self.predict(&Workload { streamed: false, priority_level, ..*workload }).restart.memory
         };
         let is_tested = workload.subscribers <= RULES.streamed_watchers
             && with_lists(false) <= RULES.streamed_lists_per_memory * limit;
-        workload.streamed && with_lists(workload.queued) > limit && !is_tested
+        workload.streamed && with_lists(workload.priority_level) > limit && !is_tested
     }
 }
 

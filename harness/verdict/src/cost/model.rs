@@ -83,8 +83,8 @@ pub struct Workload {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub streamed: bool,
     /// Their lists wait in the priority level of the recommended design.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub queued: bool,
+    #[serde(rename = "queued", default, skip_serializing_if = "std::ops::Not::not")]
+    pub priority_level: bool,
 }
 
 impl Workload {
@@ -307,8 +307,8 @@ mod tests {
             subscribers: 20.0,
             ..Workload::default()
         };
-        let restart = |cores: f64, queued: bool| {
-            model.predict(&Workload { cores: Some(cores), queued, ..records }).restart
+        let restart = |cores: f64, priority_level: bool| {
+            model.predict(&Workload { cores: Some(cores), priority_level, ..records }).restart
         };
         assert!(restart(1.0, false).load_seconds > 1.5 * restart(2.0, false).load_seconds);
         assert_eq!(restart(2.0, false), model.predict(&records).restart);

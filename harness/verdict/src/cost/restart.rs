@@ -83,7 +83,7 @@ impl Restart {
             if !streamed {
                 return copies;
             }
-            let streams = if workload.queued { whole_lists } else { whole_watchers };
+            let streams = if workload.priority_level { whole_lists } else { whole_watchers };
             copies.min((STREAMED_COPIES + COPIES_PER_STREAM * streams) * objects * heap)
         };
         let running = whole_lists(workload, (MAX_LISTS / share).min(MAX_UNCOUNTED_LISTS));
@@ -122,7 +122,7 @@ fn whole_lists(workload: &Workload, limit: f64) -> f64 {
     // The first lists end before the last ones start, so a limit is approached gradually.
     let running = |watchers: f64, limit: f64| watchers * limit / (watchers + limit);
     let unqueued = workload.selected.unwrap_or(1.0) * running(workload.subscribers, limit);
-    if !workload.queued {
+    if !workload.priority_level {
         return unqueued;
     }
     // With a level for each tenant, more of the small lists run at a time.

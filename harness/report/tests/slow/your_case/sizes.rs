@@ -65,7 +65,7 @@ impl Run {
             writes: self.measured("write.rate.intended").round(),
             subscribers: self.measured("watch.watchers"),
             streamed: self.has("relist=stream"),
-            queued: self.has("noPriorityLevel=false"),
+            priority_level: self.has("noPriorityLevel=false"),
             ..Workload::default()
         }
     }
@@ -77,7 +77,7 @@ fn input_for(workload: &Workload, memory: &str) -> Value {
     json!({
         "objects": workload.objects, "size": format!("{} B", workload.bytes), "fields": workload.fields,
         "structure": format!("{}-{}-{}", structure.maps, structure.managed_keys, structure.managed_bytes),
-        "writes": workload.writes, "subscribers": workload.subscribers, "queued": workload.queued, "streamed": workload.streamed,
+        "writes": workload.writes, "subscribers": workload.subscribers, "queued": workload.priority_level, "streamed": workload.streamed,
         "memory": memory,
     })
 }
@@ -107,7 +107,7 @@ fn the_claims_of_the_suite_get_the_answers_of_the_calculator() {
     for sample in model.objects.samples.iter().filter(|sample| sample.name.contains("order")) {
         let Shape { bytes, fields, structure } = sample.shape;
         for objects in [1e3, 4e3, 9e3, 2e4, 4e4, 9e4] {
-            for (subscribers, queued, streamed) in [
+            for (subscribers, priority_level, streamed) in [
                 (0.0, false, false),
                 (10.0, false, false),
                 (10.0, true, false),
@@ -117,8 +117,14 @@ fn the_claims_of_the_suite_get_the_answers_of_the_calculator() {
             ] {
                 let shape =
                     Workload { bytes, fields, structure: Some(structure), ..Workload::default() };
-                let workload =
-                    Workload { objects, writes: 5.0, subscribers, queued, streamed, ..shape };
+                let workload = Workload {
+                    objects,
+                    writes: 5.0,
+                    subscribers,
+                    priority_level,
+                    streamed,
+                    ..shape
+                };
                 cases.extend([2_000_000_000, 16_000_000_000].map(|limit: u64| (workload, limit)));
             }
         }
@@ -168,7 +174,7 @@ fn the_table_of_the_answer_has_the_sizes_of_the_runs_and_of_the_calculator() {
             structure: Some(structure),
             writes: 5.0,
             subscribers: 10.0,
-            queued: true,
+            priority_level: true,
             ..Workload::default()
         };
         input_for(&workload, &memory.to_string())

@@ -16,7 +16,7 @@ pub(super) fn predict(objects: u64, shape: Shape, load: ExpectedLoad, spec: &Spe
         versions: Some(spec.entity.as_ref().map_or(1, Entity::served_versions) as f64),
         cores: spec.cluster.apiserver.cpus.map(f64::from),
         streamed: load.streamed_lists,
-        queued: load.priority_level,
+        priority_level: load.priority_level,
     };
     let limit = spec.cluster.memory.as_ref().map(|memory| memory.limit.get());
     CostModel::published().predicted_use(&workload, limit)

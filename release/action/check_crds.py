@@ -409,7 +409,8 @@ class Check:
         folder.mkdir(parents=True, exist_ok=True)
         scenario = folder / "scenario.yaml"
         if not scenario.exists():
-            options = [f"--sample={crd.sample}"] if crd.sample else []
+            # kab selects the same object as for the list. `crd.sample` is no path if Kustomize has built that object.
+            options = [f"--sample={self.samples}"] if crd.sample else []
             options += [f"--manifests={self.out / 'new'}"] if crd.may_grant_access else []
             done = self.run_kab("init", self.out / "new", f"--name={crd.name}", "--out", scenario, *options)
             if done.returncode != 0:

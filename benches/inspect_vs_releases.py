@@ -19,6 +19,8 @@ from pathlib import Path
 
 from guard_vs_releases import Object, harm, read_crd
 
+INCOMPLETE = "upgrades whose trial on an API server did not finish"
+
 
 def inspect(kab: str, old: Path, new: Path, server: str) -> Object:
     with tempfile.TemporaryDirectory() as out:
@@ -56,12 +58,13 @@ def try_project(kab: str, project: Path, counts: Counter[str]) -> None:
         if releases.index(new) != releases.index(old) + 1:
             continue
         by_server = inspect(kab, old, new, "require")
-        counts["upgrades with an API server"] += 1
+        gaps = [gap["why"] for gap in by_server["notSeen"] if not gap["isUndecided"]]
+        counts[INCOMPLETE if gaps else "upgrades with an API server"] += 1
         for name, finding in problems(by_server).items():
             if name not in problems(by_schemas):
                 counts["problems that only the server has shown"] += 1
                 print(f"{new}: {name}:", *finding["details"])
-        for line in by_server["notes"] + [gap["why"] for gap in by_server["notSeen"] if not gap["isUndecided"]]:
+        for line in by_server["notes"] + gaps:
             print(f"{new}: {line}", file=sys.stderr)
 
 
@@ -76,7 +79,7 @@ def main() -> None:
         try_project(sys.argv[1], project, counts)
     for what, count in sorted(counts.items()):
         print(f"{count} {what}")
-    sys.exit(1 if counts["harmful changes that are passed"] else 0)
+    sys.exit(1 if counts["harmful changes that are passed"] or counts[INCOMPLETE] else 0)
 
 
 if __name__ == "__main__":

@@ -1,9 +1,9 @@
 //! Guesses objects that a schema allows, and that have a certain field. The API server decides whether they are valid.
 
+use std::ops::RangeInclusive;
+
 use kab_condition::rules::rules_of;
-use rand::SeedableRng;
-use rand::distr::Distribution;
-use rand::rngs::StdRng;
+use kab_scenario::init::pattern;
 use serde_json::{Map, Value, json};
 
 use super::fields::Step;
@@ -236,21 +236,21 @@ pub fn number(value: f64) -> Value {
 
 fn texts(schema: &Value) -> Vec<Value> {
     let least = count(schema, "minLength").min(MAX_TEXT_BYTES);
+    let most = if schema["maxLength"].is_null() { usize::MAX } else { count(schema, "maxLength") };
     let format = schema["format"].as_str().unwrap_or_default().replace('-', "");
     let mut guesses = Vec::new();
     if let Some((_, example)) = FORMATS.iter().find(|(name, _)| *name == format) {
         guesses.push((*example).to_owned());
     } else if let Some(pattern) = schema["pattern"].as_str() {
-        guesses = matching(pattern, least);
+        guesses.extend(matching(pattern, least..=most).take(PATTERN_SAMPLES));
     } else {
         guesses.extend(schema["default"].as_str().map(str::to_owned));
         guesses.push("a".repeat(least.max(1)));
         for literal in rules_of(schema).flat_map(|(rule, _)| literals(rule)) {
-            guesses.extend(matching(literal, least).into_iter().take(1));
+            guesses.extend(matching(literal, least..=most).next());
         }
         guesses.extend(TEXTS[1..].iter().map(|text| (*text).to_owned()));
     }
-    let most = if schema["maxLength"].is_null() { usize::MAX } else { count(schema, "maxLength") };
     guesses.retain(|text| (least..=most).contains(&text.chars().count()));
     if guesses.is_empty() {
         guesses.push(TEXTS[0].repeat(least));
@@ -258,27 +258,10 @@ fn texts(schema: &Value) -> Vec<Value> {
     guesses.into_iter().map(Value::from).collect()
 }
 
-/// Returns strings that match `pattern`, always the same ones: short ones, and some that can reach `length`.
-fn matching(pattern: &str, length: usize) -> Vec<String> {
-    // The generator takes no anchors, and unlike in Go, its classes are not limited to ASCII.
-    let mut plain = String::new();
-    for character in
-        pattern.replace(r"\d", "[0-9]").replace(r"\w", "[a-z]").replace(r"\s", "[ ]").chars()
-    {
-        let is_anchor = character == '$' || (character == '^' && !plain.ends_with('['));
-        if !is_anchor || plain.ends_with('\\') {
-            plain.push(character);
-        }
-    }
-    let mut found = Vec::new();
-    for repeats in [1, u32::try_from(2 * length).unwrap_or(1)] {
-        let Ok(generator) = rand_regex::Regex::compile(&plain, repeats) else { break };
-        if generator.is_utf8() && generator.capacity() <= MAX_TEXT_BYTES * MAX_TEXT_BYTES {
-            let samples = Distribution::<String>::sample_iter(&generator, StdRng::seed_from_u64(0));
-            found.extend(samples.take(PATTERN_SAMPLES).filter(|text| text.len() <= MAX_TEXT_BYTES));
-        }
-    }
-    found
+/// Returns strings that match `pattern`, and have a number of characters in `lengths`.
+fn matching(pattern: &str, lengths: RangeInclusive<usize>) -> impl Iterator<Item = String> {
+    pattern::matches(pattern, *lengths.start())
+        .filter(move |text| text.len() <= MAX_TEXT_BYTES && lengths.contains(&text.chars().count()))
 }
 
 /// Returns the quoted strings in a rule.

@@ -3,7 +3,7 @@
 
 mod bounds;
 mod mismatch;
-mod pattern;
+pub mod pattern;
 mod repair;
 mod sample;
 mod template;

@@ -1,5 +1,5 @@
 //! Generates strings that match a `pattern` of a CRD. The seed is fixed, so `kab init` always
-//! writes the same template.
+//! writes the same template, and `kab inspect` always tries the same objects.
 
 use rand::SeedableRng;
 use rand::distr::Distribution;
@@ -13,7 +13,7 @@ const ATTEMPTS: usize = 200;
 const MAX_BYTES: usize = 1 << 20;
 
 /// Returns candidates: short ones first, then some that can reach `min_length`.
-pub fn matches(pattern: &str, min_length: usize) -> impl Iterator<Item = String> {
+pub fn matches(pattern: &str, min_length: usize) -> impl Iterator<Item = String> + use<> {
     let pattern = simplified(pattern);
     let long = u32::try_from(min_length).unwrap_or(u32::MAX).min(1_000) * 2;
     let generators =

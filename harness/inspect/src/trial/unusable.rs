@@ -105,6 +105,11 @@ fn deciding_values(schema: &Value) -> Option<Vec<Value>> {
     if contradicts_itself(schema) {
         return Some(vec![values::containing(schema, &[], Variant::default())]);
     }
+    // kab sends only creates, and such a rule can demand that an update sets the field.
+    let rules = schema["x-kubernetes-validations"].as_array();
+    if rules.into_iter().flatten().any(|rule| rule["optionalOldSelf"] == true) {
+        return None;
+    }
     let has_other_keys = |known: &[&str]| {
         let mut keys = schema.as_object().into_iter().flat_map(Map::keys).map(String::as_str);
         keys.any(|key| !PLAIN_KEYS.contains(&key) && !known.contains(&key))

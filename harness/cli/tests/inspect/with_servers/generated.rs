@@ -139,11 +139,9 @@ fn a_file_with_a_field_that_accepts_no_value_does_not_pass() {
     ];
     let fields = unusable.each_ref().map(|(name, schema)| format!("{name}: {schema}")).join(", ");
     let warned = with_fields("Odd", "a: { type: string, format: colour }");
-    write(
-        &sandbox,
-        "all.yaml",
-        &[with_fields("Shop", &fields), with_fields("Good", USABLE), warned],
-    );
+    let only_updates = "{ type: boolean, x-kubernetes-validations: [{ rule: oldSelf.hasValue(), optionalOldSelf: true }] }";
+    let good = with_fields("Good", &format!("{USABLE}, done: {only_updates}"));
+    write(&sandbox, "all.yaml", &[with_fields("Shop", &fields), good, warned]);
     let inspected = inspect(&sandbox, &["all.yaml", "--api-server=require"]);
     inspected.assert_exit(1);
     for (name, _) in &unusable {

@@ -17,7 +17,7 @@ import textwrap
 from dataclasses import dataclass, field
 from enum import IntEnum
 from pathlib import Path
-from typing import Any, NoReturn
+from typing import Any, NoReturn, Self
 
 DEFAULT_KINDS = 5
 SIZE_SCENARIOS = ["your-crd-etcd", "your-crd-load", "your-crd-watches"]
@@ -99,8 +99,26 @@ class Crd:
     kind: str
     size: int
     may_grant_access: bool
-    sample: str | None
+    missing_role: str | None
+    serves_stored_version: bool
+    restricts_names: bool
+    has_sample: bool
     has_valid_object: bool
+
+    @classmethod
+    def parse(cls, line: str) -> Self:
+        crd = json.loads(line)
+        return cls(
+            name=crd["name"],
+            kind=crd["kind"],
+            size=crd["bytes"],
+            may_grant_access=crd["mayGrantAccess"],
+            missing_role=crd["missingRole"],
+            serves_stored_version=crd["servesStoredVersion"],
+            restricts_names=crd["restrictsNames"],
+            has_sample=crd["sample"] is not None,
+            has_valid_object=crd["hasValidObject"],
+        )
 
 
 class Parser(argparse.ArgumentParser):
@@ -256,13 +274,17 @@ class Check:
         is_default = not self.options.kinds
         named = [] if self.options.kinds == ["none"] else select(self.options.kinds, new, "kinds")
         self.check_change(old, new)
-        self.check_access(new, public)
-        sized = self.default_kinds(old, new) if is_default else named
+        if unserved := [crd for crd in new if not crd.serves_stored_version]:
+            self.result.left_out.append(f"the RBAC and the sizes of {kinds(unserved)}, whose stored version is not served")
+        served = [crd for crd in new if crd.serves_stored_version]
+        self.check_access(served, public)
+        candidates = self.candidates_for_sizes(old, served) if is_default else served
+        sized = candidates[:DEFAULT_KINDS] if is_default else named
         if self.result.findings and sized:
             self.result.left_out.append(f"the sizes of {kinds(sized)}, which kab tests once the rest passes")
         else:
             self.check_sizes(sized)
-        if others := [crd for crd in new if crd not in sized and (crd.has_valid_object or not is_default)]:
+        if others := [crd for crd in candidates if crd not in sized]:
             self.result.left_out.append(f"the sizes of {kinds(others)}; to test them, name them in `kinds`")
 
     def read_sides(self, base: Path) -> tuple[list[Crd], list[Crd]]:
@@ -304,10 +326,7 @@ class Check:
             if with_samples.returncode == 0 or self.options.samples:
                 command.append(f"--sample={self.samples}")
         listed = output_of(*command, failure=f"Cannot read the manifests of {side}.")
-        return [
-            Crd(crd["name"], crd["kind"], crd["bytes"], crd["mayGrantAccess"], crd["sample"], crd["hasValidObject"])
-            for crd in map(json.loads, listed.splitlines())
-        ]
+        return [Crd.parse(line) for line in listed.splitlines()]
 
     def run_kab(self, *arguments: str | Path) -> subprocess.CompletedProcess[str]:
         print("kab", *arguments, file=sys.stderr, flush=True)
@@ -353,6 +372,11 @@ class Check:
         return findings
 
     def check_access(self, crds: list[Crd], public: list[Crd]) -> None:
+        if missing := next((crd.missing_role for crd in crds if crd.missing_role), None):
+            title = f"kab cannot test the RBAC without {missing}."
+            remedy = "If the cluster provides that role, put a copy of it into a file, and add that file to `path`."
+            self.result.findings.append(Finding(Exit.UNDECIDED, title, remedy=remedy))
+            return
         granted = [crd for crd in crds if crd.may_grant_access]
         for crd in granted:
             # The scenario's first intent lets the role `view` read.
@@ -369,16 +393,18 @@ class Check:
                 f"the RBAC of {kinds(others)}, for which these manifests grant no role; if others do, add them to `path`"
             )
 
-    def default_kinds(self, old: list[Crd], new: list[Crd]) -> list[Crd]:
-        """Prefers the CRDs that are new or have another size, then those with a sample, and then large ones."""
-        if invalid := [crd for crd in new if not crd.has_valid_object]:
+    def candidates_for_sizes(self, old: list[Crd], new: list[Crd]) -> list[Crd]:
+        """Starts with the CRDs that are new or have another size, then those with a sample, and then large ones."""
+        if singletons := [crd for crd in new if crd.restricts_names]:
+            self.result.left_out.append(f"the sizes of {kinds(singletons)}, whose objects must have a certain name")
+        others = [crd for crd in new if not crd.restricts_names]
+        if invalid := [crd for crd in others if not crd.has_valid_object]:
             self.result.left_out.append(
                 f"the sizes of {kinds(invalid)}, for which kab has no valid object; add one to {self.samples}"
             )
         old_sizes = {crd.name: crd.size for crd in old}
-        valid = [crd for crd in new if crd.has_valid_object]
-        valid.sort(key=lambda crd: (old_sizes.get(crd.name) == crd.size, crd.sample is None, -crd.size))
-        return valid[:DEFAULT_KINDS]
+        valid = [crd for crd in others if crd.has_valid_object]
+        return sorted(valid, key=lambda crd: (old_sizes.get(crd.name) == crd.size, not crd.has_sample, -crd.size))
 
     def check_sizes(self, crds: list[Crd]) -> None:
         arguments = [f"--set={number}" for number in self.options.set]
@@ -395,9 +421,9 @@ class Check:
                 elif not finding.remedy:
                     finding.remedy = f"If the API server rejects the objects, add a valid one to {self.samples}."
             self.result.findings += findings
-        if copied := [crd for crd in crds if crd.sample]:
+        if copied := [crd for crd in crds if crd.has_sample]:
             self.result.checked.append(f"the sizes of {kinds(copied)}, with copies of your samples")
-        if generated := [crd for crd in crds if not crd.sample]:
+        if generated := [crd for crd in crds if not crd.has_sample]:
             self.result.checked.append(
                 f"the sizes of {kinds(generated)}, with generated objects, which are smaller than real ones; "
                 f"add a valid sample to {self.samples}"
@@ -409,8 +435,8 @@ class Check:
         folder.mkdir(parents=True, exist_ok=True)
         scenario = folder / "scenario.yaml"
         if not scenario.exists():
-            # kab selects the same object as for the list. `crd.sample` is no path if Kustomize has built that object.
-            options = [f"--sample={self.samples}"] if crd.sample else []
+            # kab selects the same object as for the list.
+            options = [f"--sample={self.samples}"] if crd.has_sample else []
             options += [f"--manifests={self.out / 'new'}"] if crd.may_grant_access else []
             done = self.run_kab("init", self.out / "new", f"--name={crd.name}", "--out", scenario, *options)
             if done.returncode != 0:

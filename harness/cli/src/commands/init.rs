@@ -62,6 +62,12 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
              into `spec`; the template has only metadata"
         );
     }
+    if draft.restricts_names {
+        anstream::eprintln!(
+            "the CRD demands a certain name, so an API server rejects the objects that kab creates; to test more than \
+             RBAC, remove that rule from a copy of the CRD"
+        );
+    }
     if args.operator.is_some() && !draft.changes_spec {
         anstream::eprintln!(
             "kab found no field of `spec` to change; to test updates, write a change in `entity.patch`"

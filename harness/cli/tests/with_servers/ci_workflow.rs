@@ -43,13 +43,14 @@ impl Project {
     /// With two kinds. No role has a rule for the first.
     fn with_kustomize() -> Self {
         let baskets = COUPONS.replace("coupon", "basket").replace("Coupon", "Basket");
-        let sample = "{ apiVersion: shop.example.com/v1, kind: Coupon, spec: { uses: 5 } }";
+        let sample = "{ apiVersion: shop.example.com/v1, kind: Coupon, metadata: { name: a }, spec: { uses: 5 } }";
         Self::new(&[
             (KUSTOMIZATION, "resources: [baskets.yaml, coupons.yaml, roles.yaml]\n"),
             ("config/default/baskets.yaml", &baskets),
             ("config/default/coupons.yaml", COUPONS),
             (ROLES_FILE, ROLES),
             ("config/samples/coupon.yaml", sample),
+            ("config/samples/kustomization.yaml", "resources: [coupon.yaml]\n"),
         ])
     }
 
@@ -166,6 +167,44 @@ fn a_role_for_everyone_fails_unless_it_only_reads_a_public_kind() {
     project.check(&[NO_SIZES, ("public", "Coupon")], 0);
     project.replace(ROLES_FILE, "watch]", "watch, delete]");
     project.check(&[NO_SIZES, ("public", "Coupon")], 1);
+}
+
+#[needs(variants)]
+#[test]
+fn a_singleton_and_an_unserved_kind_do_not_fail_the_job() {
+    let name = "properties:\n            metadata: { type: object, properties: { name: { type: string, enum: [one] } } }";
+    let singleton = COUPONS.replacen("properties:", name, 1);
+    let unserved = COUPONS.replace("coupon", "basket").replace("Coupon", "Basket");
+    let sample = "{ apiVersion: shop.example.com/v1, kind: Coupon, metadata: { name: one } }";
+    let project = Project::new(&[
+        ("config/default/coupons.yaml", &singleton),
+        ("config/default/baskets.yaml", &unserved.replace("served: true", "served: false")),
+        (ROLES_FILE, &ROLES.replace("[coupons]", "[coupons, baskets]")),
+        ("config/samples/coupon.yaml", sample),
+    ]);
+    let summary = project.check(&[], 0);
+    for line in [
+        "Checked: the RBAC of Coupon.",
+        "Not checked: the sizes of Coupon, whose objects must have a certain name",
+        "Not checked: the RBAC and the sizes of Basket",
+    ] {
+        assert!(summary.contains(line), "{summary}");
+    }
+}
+
+#[needs(nightly)]
+#[test]
+fn a_role_that_the_cluster_provides_can_come_from_a_further_file() {
+    let (role, binding) = ROLES.split_once("---\n").unwrap();
+    let project = Project::new(&[
+        ("deploy/coupons.yaml", COUPONS),
+        ("deploy/binding.yaml", binding),
+        ("role.yaml", role),
+    ]);
+    let summary = project.check(&[("path", "deploy"), NO_SIZES], 3);
+    assert!(summary.contains("ClusterRole `manager`") && summary.contains("`path`"), "{summary}");
+    let complete = project.check(&[("path", "deploy\nrole.yaml"), NO_SIZES], 0);
+    assert!(complete.contains("Checked: the RBAC of Coupon."), "{complete}");
 }
 
 #[needs(helm, nightly)]

@@ -139,6 +139,8 @@ fn violations<'a>(
             Kind::Pattern { .. } | Kind::Format { .. } => {
                 (at, problem.help(PROBABLY_REJECTED).warning())
             }
+            // The user cannot change the name, and a review of access needs no valid object.
+            _ if at == "/metadata/name" => (at, problem.help(PROBABLY_REJECTED).warning()),
             Kind::Minimum { .. } | Kind::Maximum { .. } if is_number => {
                 (at, problem.help("give the number a range, such as `{number:1..10}`"))
             }
@@ -266,7 +268,7 @@ fn rounds(template: &Map<String, Value>) -> usize {
 }
 
 /// A typical generated object name.
-const NAME: &str = "write-1-1";
+pub(crate) const NAME: &str = "write-1-1";
 
 /// An object as the API server sees it: complete, with the defaults of `schema`.
 fn object(spec: &Spec, entity: &Entity, schema: &Value, round: usize) -> Value {

@@ -47,6 +47,8 @@ pub struct Draft {
     pub changes_spec: bool,
     /// False if the CRD defines no field that a user can write, in `spec` or beside it.
     pub keeps_content: bool,
+    /// Whether the CRD rejects the names that kab gives its objects, as that of a singleton does.
+    pub restricts_names: bool,
 }
 
 /// An operator to test with the CRD.
@@ -103,6 +105,7 @@ pub fn draft(
     };
     let Template { mut object, text_size, real_text_size, unknown, broken_rules } = template;
     let keeps_content = status.is_some() || keeps_content(schema);
+    let restricts_names = template::restricts_names(schema, &object);
     let mut writes_status = false;
     let mut templates = match status {
         // In the template, it would make each object look reconciled.
@@ -205,7 +208,16 @@ pub fn draft(
     {
         return Err(sample::too_large(&sample.file).into());
     }
-    Ok(Draft { name, text, unknown, broken_rules, sample, changes_spec, keeps_content })
+    Ok(Draft {
+        name,
+        text,
+        unknown,
+        broken_rules,
+        sample,
+        changes_spec,
+        keeps_content,
+        restricts_names,
+    })
 }
 
 fn has_roles(source: &Arc<Source>) -> bool {

@@ -5,7 +5,9 @@ use serde_json::{Map, Value, json};
 use super::bounds::limits;
 use super::repair::{repair, words};
 use super::values::{example, fits};
-use crate::condition::rules::rules_of;
+use crate::check::template::{NAME, add_defaults};
+use crate::condition::rules::{Rules, rules_of};
+use crate::model::Outline;
 use crate::model::content::{PADDING, copied_metadata, padding};
 use crate::model::placeholder::{Piece, escaped, pieces};
 
@@ -133,6 +135,22 @@ pub fn patch(schema: &Value, template: &Value) -> Option<Value> {
 pub fn varies(template: &Value) -> bool {
     let spec = template["spec"].to_string();
     pieces(&spec).0.iter().any(|piece| matches!(piece, Piece::Text | Piece::Number(_)))
+}
+
+/// Returns true if `schema` rejects an object from `template` because of the name that kab gives it.
+pub fn restricts_names(schema: &Value, template: &Value) -> bool {
+    if !fits(&schema["properties"]["metadata"]["properties"]["name"], &json!(NAME)) {
+        return true;
+    }
+    let is_about_name = |rule: &str| rule.contains("metadata.name");
+    if !rules_of(schema).any(|(rule, _)| is_about_name(rule)) {
+        return false;
+    }
+    let template = template.as_object().cloned().unwrap_or_default();
+    let mut object = Outline { template, ..Outline::default() }.example(NAME, "a");
+    object["metadata"] = json!({ "name": NAME });
+    add_defaults(&mut object, schema);
+    Rules::default().violations(&object, schema).iter().any(|broken| is_about_name(broken.rule))
 }
 
 /// Returns one of `fields` with a higher number in it. A number at the top is the likeliest to
@@ -350,6 +368,30 @@ mod tests {
             assert_eq!((&found.object["spec"], found.broken_rules.len()), (&spec, 0), "{rule}");
         }
         assert_eq!(with("self.a != self.a").broken_rules, ["self.a != self.a"]);
+    }
+
+    #[test]
+    fn only_a_rule_that_rejects_a_generated_name_restricts_names() {
+        let template = json!({ "spec": { "host": "{name}" } });
+        for (rule, expected) in [
+            ("self.metadata.name == 'cluster'", true),
+            ("self.metadata.name.size() <= 63", false),
+            ("self.metadata.name == self.spec.host", false),
+            ("self.spec.host == 'a'", false),
+        ] {
+            let spec = json!({ "type": "object", "properties": { "host": { "type": "string" } } });
+            let schema = json!({
+                "type": "object", "properties": { "spec": spec }, "x-kubernetes-validations": [{ "rule": rule }],
+            });
+            assert_eq!(restricts_names(&schema, &template), expected, "{rule}");
+        }
+        for (name, expected) in
+            [(json!({ "enum": ["default"] }), true), (json!({ "maxLength": 63 }), false)]
+        {
+            let schema =
+                json!({ "properties": { "metadata": { "properties": { "name": name } } } });
+            assert_eq!(restricts_names(&schema, &template), expected, "{name}");
+        }
     }
 
     #[test]

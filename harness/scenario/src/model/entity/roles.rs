@@ -74,7 +74,8 @@ impl Entity {
             || self.roles.iter().any(is_granting)
     }
 
-    fn missing_bound_role(&self) -> Option<String> {
+    /// Names a role that a binding needs, but that is neither among the roles nor one of Kubernetes.
+    pub fn missing_bound_role(&self) -> Option<String> {
         self.roles.iter().find_map(|binding| {
             let kind = binding["roleRef"]["kind"].as_str()?;
             let name = binding["roleRef"]["name"].as_str()?;

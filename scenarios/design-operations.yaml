@@ -356,8 +356,9 @@ spec:
         body: [{ op: remove, path: *gift }]
     - name: crdUid
       request: { as: admin, path: *crd, select: /metadata/uid }
+    # A rejection proposes a deadline in one hour, but a scenario has no date.
     - name: allowed
-      request: { as: admin, method: PATCH, path: *crd, body: { metadata: { annotations: { shop.example.com/may-lose-data: "{crdUid}.{upgraded}" } } } }
+      request: { as: admin, method: PATCH, path: *crd, body: { metadata: { annotations: { shop.example.com/may-lose-data: "{crdUid}.{upgraded}.9999999999" } } } }
     - name: rolledBack
       request:
         as: admin

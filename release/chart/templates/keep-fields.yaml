@@ -8,6 +8,8 @@ CEL has no recursion, so this template unrolls the walk through the two schemas.
 After a change of this file, run release/render-keep-fields.sh.
 */}}
 {{- $depth := 24 }}
+{{- /* CEL has no clock, but the API server has already written the time of this request into managedFields. */}}
+{{- $now := `([0] + object.metadata.?managedFields.orValue([]).map(entry, has(entry.time), int(timestamp(entry.time)))).max()` }}
 {{- if and .Values.group .Values.guards.crdFields }}
 {{ include "guard" (list . "keep-fields") }}
 spec:
@@ -22,11 +24,13 @@ spec:
   matchConditions:
     - { name: group, expression: object.spec.group == "{{ .Values.group }}" }
     - { name: spec-changes, expression: object.spec != oldObject.spec }
-    # The annotation allows one change, because each change raises the generation, and a copy of the CRD has another UID.
+    # The annotation is UID.GENERATION.DEADLINE. It allows one change, because each change raises the generation, and a copy of
+    # the CRD has another UID. The deadline, in seconds since 1970, ends an allowance that was never used.
     - name: not-allowed-once
       expression: >-
-        oldObject.metadata.?annotations[?"{{ .Values.group }}/may-lose-data"].orValue("") !=
-        oldObject.metadata.uid + "." + string(oldObject.metadata.generation)
+        ![oldObject.metadata.?annotations[?"{{ .Values.group }}/may-lose-data"].orValue("")].exists(value,
+          value.matches("^" + oldObject.metadata.uid + "[.]" + string(oldObject.metadata.generation) + "[.][0-9]{1,18}$") &&
+          {{ $now }} <= int(value.split(".")[2]))
   validations:
     # An error has no message of its own. If the walk fails, CEL reports the error on the left, which quotes the missing key.
     - expression: '{"": true}[variables.tooLarge] || size(variables.losses) >= 0'
@@ -35,17 +39,18 @@ spec:
         "this change can delete stored data of the kind " + object.spec.names.kind + ", because " + variables.losses[0] +
         (variables.oldKeepsAll && !variables.newKeepsAll ? " without spec.preserveUnknownFields. " : ". ") +
         "`kab inspect --against` lists all changes. To roll back safely, deploy the older application with the current CRD. " +
-        "To accept the loss and allow the change once, run: " + variables.allow
+        "To accept the loss and allow one change within an hour, run: " + variables.allow
       reason: Forbidden
   variables:
     - name: allow
       expression: >-
         "kubectl annotate --overwrite crd " + object.metadata.name +
-        " {{ .Values.group }}/may-lose-data=" + oldObject.metadata.uid + "." + string(oldObject.metadata.generation)
+        " {{ .Values.group }}/may-lose-data=" + oldObject.metadata.uid + "." + string(oldObject.metadata.generation) + "." +
+        string({{ $now }} + 3600)
     - name: tooLarge
       expression: >-
         "this change is too large for the guard to check, so it may delete stored data. Check it with `kab inspect --against`. " +
-        "To allow it once, run: " + variables.allow
+        "To allow one change within an hour, run: " + variables.allow
     - { name: keep, expression: '"x-kubernetes-preserve-unknown-fields"' }
     # These two stand for the schema of a field that is not declared, and that the API server keeps or drops.
     - { name: kept, expression: 'dyn({variables.keep: true, "undeclared": true})' }

@@ -3,7 +3,7 @@
 use kab_test_needs::needs;
 use serde_json::{Map, Value, json};
 
-use super::shell_with_chart;
+use super::{ROOT, shell_with_chart};
 use crate::common::Sandbox;
 use crate::common::shell::Shell;
 use crate::with_servers::existing::Cluster;
@@ -21,6 +21,7 @@ fn the_guard_rejects_the_changes_that_lose_data_and_no_others() {
     let shell = shell_with_chart(&sandbox, &cluster);
     shell.succeeds(INSTALL);
     an_allowance_works_once_and_not_for_a_copy(&shell);
+    an_unused_allowance_ends_after_an_hour(&shell);
     a_change_beyond_the_cost_limit_needs_an_allowance(&shell);
     each_change_of_a_field_gets_its_verdict(&shell);
     the_walk_ends_at_the_stated_depth(&shell);
@@ -88,6 +89,31 @@ fn an_allowance_works_once_and_not_for_a_copy(shell: &Shell) {
     shell.succeeds("kubectl annotate --overwrite crd letters.shop.example.com shop.example.com/may-lose-data=1");
     shell.follow_advice(&shell.fails(&patch("letters", &remove("telex")), "v1.spec.telex"));
     shell.succeeds(&patch("letters", &remove("telex")));
+}
+
+fn an_unused_allowance_ends_after_an_hour(shell: &Shell) {
+    create(shell, &crd("Memo", &[version("v1", &with_texts(&["fax"]))]));
+    let remove = dry_run("memos", &json!([set(SPEC, &with_texts(&[]))]));
+    let now = || shell.succeeds("date +%s").trim().parse::<u64>().unwrap();
+    let before = now();
+    let rejection = shell.fails(&remove, "within an hour");
+    let (advice, deadline) = rejection.trim().rsplit_once('.').unwrap();
+    assert!((before + 3600..=now() + 3600).contains(&deadline.parse().unwrap()), "{rejection}");
+
+    for unusable in [format!("{advice}.{}", before - 1), format!("{advice}.soon"), advice.into()] {
+        shell.follow_advice(&unusable);
+        shell.fails(&remove, "v1.spec.fax");
+    }
+    let readme = std::fs::read_to_string(format!("{ROOT}/release/chart/README.md")).unwrap();
+    let allow = readme.lines().find(|line| line.starts_with("kubectl annotate")).unwrap();
+    shell.succeeds(&allow.replace("NAME", "memos.GROUP").replace("GROUP", "shop.example.com"));
+    shell.succeeds(&remove);
+
+    // Without managedFields, the guard has no clock, and its advice must still work.
+    shell.succeeds(&patch("memos", &json!([set("/metadata/managedFields", &json!([{}]))])));
+    shell.follow_advice(advice);
+    shell.follow_advice(&shell.fails(&remove, "v1.spec.fax"));
+    shell.succeeds(&remove);
 }
 
 fn a_change_beyond_the_cost_limit_needs_an_allowance(shell: &Shell) {

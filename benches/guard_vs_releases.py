@@ -96,6 +96,13 @@ def damage(value: Any, schema: Object, path: str, keeps: bool = False) -> Iterat
                 yield f"{path}.{name}"
 
 
+def erased_by_clients(crd: Object, served: Object) -> set[str]:
+    """Returns what a write in the version `served` removes from a stored object."""
+    storage = next(version for version in crd["spec"]["versions"] if version["storage"])
+    stored, other = (version["schema"]["openAPIV3Schema"] | {EMBEDDED: True} for version in (storage, served))
+    return set(damage(sample(stored, other), other, served["name"]))
+
+
 def harm(old_crd: Object, new_crd: Object) -> Iterator[str]:
     """Looks at the stored objects, and at a client that reads and writes them in any served version."""
     has_webhook = new_crd["spec"].get("conversion", {}).get("strategy") == "Webhook"
@@ -112,6 +119,9 @@ def harm(old_crd: Object, new_crd: Object) -> Iterator[str]:
             if is_in_use or (old["storage"] and is_new_path and not has_webhook):
                 before, after = (version["schema"]["openAPIV3Schema"] | {EMBEDDED: True} for version in (old, new))
                 yield from damage(sample(before, after), after, new["name"])
+    for new in new_crd["spec"]["versions"]:
+        if new["served"] and not new["storage"] and not has_webhook:
+            yield from (f"{path} (new field)" for path in sorted(erased_by_clients(new_crd, new) - erased_by_clients(old_crd, new)))
 
 
 def kubectl(*arguments: str, text: str = "") -> str:

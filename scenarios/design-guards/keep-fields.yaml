@@ -44,6 +44,7 @@ spec:
         "this change is too large for the guard to check, so it may delete stored data. Check it with `kab inspect --against`. " +
         "To allow one change within an hour, run: " + variables.allow
     - { name: keep, expression: '"x-kubernetes-preserve-unknown-fields"' }
+    - { name: shape, expression: '["type", "nullable", variables.keep, "x-kubernetes-embedded-resource", "x-kubernetes-int-or-string"]' }
     # These two stand for the schema of a field that is not declared, and that the API server keeps or drops.
     - { name: kept, expression: 'dyn({variables.keep: true, "undeclared": true})' }
     - { name: dropped, expression: 'dyn({"undeclared": true})' }
@@ -65,13 +66,21 @@ spec:
               : old.storage && (new.storage || new.served && !(new.name in variables.served))),
           {old.name == new.name ? old.name : "(" + old.name + (new.storage ? " stored as " : " served as ") + new.name + ")":
             {"old": old, "new": new}}))
+    # A client that writes in another version erases each new field that this version lacks.
+    - name: newVersions
+      expression: >-
+        object.spec.versions.transformMapEntry(i, stored, stored.storage && !variables.hasWebhook && !variables.oldKeepsAll,
+          object.spec.versions.transformMapEntry(j, other, other.served && !other.storage,
+            {"(new " + stored.name + " served as " + other.name + ")":
+              {"old": stored, "new": other, "known": oldObject.spec.versions.filter(old, old.storage)[0].schema.openAPIV3Schema}}))
     - name: pairs0
       expression: >-
-        variables.versions.transformMap(name, version,
+        [dyn(variables.versions), dyn(variables.newVersions)].transformMapEntry(i, versions, versions).transformMap(name, version,
           [[variables.oldKeepsAll ? variables.kept : version.old.schema.openAPIV3Schema,
             variables.newKeepsAll ? variables.kept : version.new.schema.openAPIV3Schema]].map(root, {
             "old": root[0], "oldRest": variables.keep in root[0] ? variables.kept : variables.dropped,
-            "new": root[1], "newRest": variables.keep in root[1] ? variables.kept : variables.dropped})[0])
+            "new": root[1], "newRest": variables.keep in root[1] ? variables.kept : variables.dropped,
+            ?"known": version.?known})[0])
     # Without the status subresource, a PUT erases the status. Without a served version, the deletion of a namespace leaves its objects behind.
     - name: losses0
       expression: >-
@@ -82,6 +91,7 @@ spec:
     - name: pairs1
       expression: >-
         variables.pairs0.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -96,10 +106,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses1
       expression: >-
         size(variables.losses0) > 0 ? variables.losses0 : variables.pairs1.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -115,6 +129,7 @@ spec:
     - name: pairs2
       expression: >-
         variables.pairs1.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -129,10 +144,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses2
       expression: >-
         size(variables.losses1) > 0 ? variables.losses1 : variables.pairs2.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -148,6 +167,7 @@ spec:
     - name: pairs3
       expression: >-
         variables.pairs2.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -162,10 +182,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses3
       expression: >-
         size(variables.losses2) > 0 ? variables.losses2 : variables.pairs3.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -181,6 +205,7 @@ spec:
     - name: pairs4
       expression: >-
         variables.pairs3.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -195,10 +220,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses4
       expression: >-
         size(variables.losses3) > 0 ? variables.losses3 : variables.pairs4.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -214,6 +243,7 @@ spec:
     - name: pairs5
       expression: >-
         variables.pairs4.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -228,10 +258,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses5
       expression: >-
         size(variables.losses4) > 0 ? variables.losses4 : variables.pairs5.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -247,6 +281,7 @@ spec:
     - name: pairs6
       expression: >-
         variables.pairs5.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -261,10 +296,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses6
       expression: >-
         size(variables.losses5) > 0 ? variables.losses5 : variables.pairs6.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -280,6 +319,7 @@ spec:
     - name: pairs7
       expression: >-
         variables.pairs6.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -294,10 +334,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses7
       expression: >-
         size(variables.losses6) > 0 ? variables.losses6 : variables.pairs7.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -313,6 +357,7 @@ spec:
     - name: pairs8
       expression: >-
         variables.pairs7.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -327,10 +372,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses8
       expression: >-
         size(variables.losses7) > 0 ? variables.losses7 : variables.pairs8.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -346,6 +395,7 @@ spec:
     - name: pairs9
       expression: >-
         variables.pairs8.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -360,10 +410,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses9
       expression: >-
         size(variables.losses8) > 0 ? variables.losses8 : variables.pairs9.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -379,6 +433,7 @@ spec:
     - name: pairs10
       expression: >-
         variables.pairs9.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -393,10 +448,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses10
       expression: >-
         size(variables.losses9) > 0 ? variables.losses9 : variables.pairs10.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -412,6 +471,7 @@ spec:
     - name: pairs11
       expression: >-
         variables.pairs10.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -426,10 +486,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses11
       expression: >-
         size(variables.losses10) > 0 ? variables.losses10 : variables.pairs11.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -445,6 +509,7 @@ spec:
     - name: pairs12
       expression: >-
         variables.pairs11.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -459,10 +524,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses12
       expression: >-
         size(variables.losses11) > 0 ? variables.losses11 : variables.pairs12.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -478,6 +547,7 @@ spec:
     - name: pairs13
       expression: >-
         variables.pairs12.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -492,10 +562,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses13
       expression: >-
         size(variables.losses12) > 0 ? variables.losses12 : variables.pairs13.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -511,6 +585,7 @@ spec:
     - name: pairs14
       expression: >-
         variables.pairs13.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -525,10 +600,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses14
       expression: >-
         size(variables.losses13) > 0 ? variables.losses13 : variables.pairs14.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -544,6 +623,7 @@ spec:
     - name: pairs15
       expression: >-
         variables.pairs14.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -558,10 +638,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses15
       expression: >-
         size(variables.losses14) > 0 ? variables.losses14 : variables.pairs15.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -577,6 +661,7 @@ spec:
     - name: pairs16
       expression: >-
         variables.pairs15.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -591,10 +676,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses16
       expression: >-
         size(variables.losses15) > 0 ? variables.losses15 : variables.pairs16.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -610,6 +699,7 @@ spec:
     - name: pairs17
       expression: >-
         variables.pairs16.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -624,10 +714,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses17
       expression: >-
         size(variables.losses16) > 0 ? variables.losses16 : variables.pairs17.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -643,6 +737,7 @@ spec:
     - name: pairs18
       expression: >-
         variables.pairs17.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -657,10 +752,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses18
       expression: >-
         size(variables.losses17) > 0 ? variables.losses17 : variables.pairs18.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -676,6 +775,7 @@ spec:
     - name: pairs19
       expression: >-
         variables.pairs18.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -690,10 +790,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses19
       expression: >-
         size(variables.losses18) > 0 ? variables.losses18 : variables.pairs19.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -709,6 +813,7 @@ spec:
     - name: pairs20
       expression: >-
         variables.pairs19.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -723,10 +828,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses20
       expression: >-
         size(variables.losses19) > 0 ? variables.losses19 : variables.pairs20.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -742,6 +851,7 @@ spec:
     - name: pairs21
       expression: >-
         variables.pairs20.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -756,10 +866,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses21
       expression: >-
         size(variables.losses20) > 0 ? variables.losses20 : variables.pairs21.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -775,6 +889,7 @@ spec:
     - name: pairs22
       expression: >-
         variables.pairs21.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -789,10 +904,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses22
       expression: >-
         size(variables.losses21) > 0 ? variables.losses21 : variables.pairs22.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -808,6 +927,7 @@ spec:
     - name: pairs23
       expression: >-
         variables.pairs22.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -822,10 +942,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses23
       expression: >-
         size(variables.losses22) > 0 ? variables.losses22 : variables.pairs23.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -841,6 +965,7 @@ spec:
     - name: pairs24
       expression: >-
         variables.pairs23.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -855,10 +980,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses24
       expression: >-
         size(variables.losses23) > 0 ? variables.losses23 : variables.pairs24.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -874,7 +1003,7 @@ spec:
     - name: losses
       expression: >-
         size(variables.losses24) > 0 ? variables.losses24 : variables.pairs24.transformList(path, pair,
-          ["properties", "items", "additionalProperties"].exists(part, pair.old[?part] != pair.new[?part]),
+          pair.?known != optional.of(pair.old) && ["properties", "items", "additionalProperties"].exists(part, pair.old[?part] != pair.new[?part]),
           path + " changes below the 24 levels that the guard can check")
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -3,6 +3,8 @@ CEL has no recursion, so this template unrolls the walk through the two schemas.
 
 - `pairsN` has the fields at that depth whose schema has changed, by their path. Equal parts are skipped, which keeps the cost low.
   A pair has both schemas, and for each the schema of the fields that it does not declare, which we call its rest.
+  A pair that compares two versions of the new CRD also has `known`, the schema with which the field was stored until now.
+  It counts only where the storage version differs from that, so that an earlier difference does not block each later change.
 - `lossesN` describes the harmful pairs of the first level that has any. Variables are lazy, so the walk ends there.
 
 After a change of this file, run release/render-keep-fields.sh.
@@ -52,6 +54,7 @@ spec:
         "this change is too large for the guard to check, so it may delete stored data. Check it with `kab inspect --against`. " +
         "To allow one change within an hour, run: " + variables.allow
     - { name: keep, expression: '"x-kubernetes-preserve-unknown-fields"' }
+    - { name: shape, expression: '["type", "nullable", variables.keep, "x-kubernetes-embedded-resource", "x-kubernetes-int-or-string"]' }
     # These two stand for the schema of a field that is not declared, and that the API server keeps or drops.
     - { name: kept, expression: 'dyn({variables.keep: true, "undeclared": true})' }
     - { name: dropped, expression: 'dyn({"undeclared": true})' }
@@ -73,13 +76,21 @@ spec:
               : old.storage && (new.storage || new.served && !(new.name in variables.served))),
           {old.name == new.name ? old.name : "(" + old.name + (new.storage ? " stored as " : " served as ") + new.name + ")":
             {"old": old, "new": new}}))
+    # A client that writes in another version erases each new field that this version lacks.
+    - name: newVersions
+      expression: >-
+        object.spec.versions.transformMapEntry(i, stored, stored.storage && !variables.hasWebhook && !variables.oldKeepsAll,
+          object.spec.versions.transformMapEntry(j, other, other.served && !other.storage,
+            {"(new " + stored.name + " served as " + other.name + ")":
+              {"old": stored, "new": other, "known": oldObject.spec.versions.filter(old, old.storage)[0].schema.openAPIV3Schema}}))
     - name: pairs0
       expression: >-
-        variables.versions.transformMap(name, version,
+        [dyn(variables.versions), dyn(variables.newVersions)].transformMapEntry(i, versions, versions).transformMap(name, version,
           [[variables.oldKeepsAll ? variables.kept : version.old.schema.openAPIV3Schema,
             variables.newKeepsAll ? variables.kept : version.new.schema.openAPIV3Schema]].map(root, {
             "old": root[0], "oldRest": variables.keep in root[0] ? variables.kept : variables.dropped,
-            "new": root[1], "newRest": variables.keep in root[1] ? variables.kept : variables.dropped})[0])
+            "new": root[1], "newRest": variables.keep in root[1] ? variables.kept : variables.dropped,
+            ?"known": version.?known})[0])
     # Without the status subresource, a PUT erases the status. Without a served version, the deletion of a namespace leaves its objects behind.
     - name: losses0
       expression: >-
@@ -95,6 +106,7 @@ spec:
     - name: pairs{{ $level }}
       expression: >-
         variables.pairs{{ $above }}.transformMapEntry(path, pair, (
+          has(pair.known) && (pair.known == pair.old || pair.known == variables.kept || pair.new == variables.dropped) ? [] :
           pair.new.?type.orValue("") == "array" ? [[dyn("[]"), pair.old.?items.orValue(pair.oldRest), pair.new.?items.orValue(pair.newRest)]] :
           pair.new.?type.orValue("object") != "object" || "x-kubernetes-int-or-string" in pair.new ? [] :
           pair.old.?properties.orValue({}).transformList(name, old,
@@ -109,10 +121,14 @@ spec:
             type(child[side].?additionalProperties.orValue(false)) != bool ? child[side].additionalProperties :
             child[side].?additionalProperties.orValue(false) ? dyn({}) :
             variables.keep in child[side] || child[0] == "[]" && (side == 1 ? pair.oldRest : pair.newRest) == variables.kept ? variables.kept : variables.dropped
-          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1]})[0]}))
+          )].map(rests, {"old": child[1], "oldRest": rests[0], "new": child[2], "newRest": rests[1],
+            ?"known": !has(pair.known) || type(pair.known) == bool ? optional.none() :
+              pair.known.?properties[?child[0]].or(pair.known.?additionalProperties).or(variables.keep in pair.known ? optional.of(variables.kept) : pair.known.?items)})[0]}))
     - name: losses{{ $level }}
       expression: >-
         size(variables.losses{{ $above }}) > 0 ? variables.losses{{ $above }} : variables.pairs{{ $level }}.transformList(path, pair,
+          has(pair.known) && (type(pair.known) == bool || pair.known == variables.kept || pair.new == variables.dropped ||
+            variables.shape.all(key, pair.known[?key] == pair.old[?key])) ? "" :
           pair.new == variables.dropped ? path + " would be dropped" :
           variables.keep in pair.old && pair.old != variables.kept && pair.oldRest == variables.kept && pair.newRest != variables.kept &&
             pair.new.?type.orValue("") != "array" ? path + " stops keeping unknown fields" :
@@ -129,6 +145,6 @@ spec:
     - name: losses
       expression: >-
         size(variables.losses{{ $depth }}) > 0 ? variables.losses{{ $depth }} : variables.pairs{{ $depth }}.transformList(path, pair,
-          ["properties", "items", "additionalProperties"].exists(part, pair.old[?part] != pair.new[?part]),
+          pair.?known != optional.of(pair.old) && ["properties", "items", "additionalProperties"].exists(part, pair.old[?part] != pair.new[?part]),
           path + " changes below the {{ $depth }} levels that the guard can check")
 {{- end }}

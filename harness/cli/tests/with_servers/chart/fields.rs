@@ -26,6 +26,7 @@ fn the_guard_rejects_the_changes_that_lose_data_and_no_others() {
     each_change_of_a_field_gets_its_verdict(&shell);
     the_walk_ends_at_the_stated_depth(&shell);
     only_versions_in_use_count(&shell);
+    each_served_version_needs_a_new_field(&shell);
     an_old_crd_cannot_start_to_drop_unknown_fields(&shell, &cluster);
 }
 
@@ -232,6 +233,58 @@ fn only_versions_in_use_count(shell: &Shell) {
     retired.push(unserved[0].clone());
     shell.succeeds(&patch("carts", &retired.into()));
     shell.fails(&shorten(0), "v1.spec.note would be dropped");
+}
+
+/// The served version has always lacked `gift`, `free` and `lines[].discount`.
+fn each_served_version_needs_a_new_field(shell: &Shell) {
+    let text = json!({ "type": "string" });
+    let open = json!({ "type": "object", "x-kubernetes-preserve-unknown-fields": true });
+    let list = |names: &[&str]| json!({ "type": "array", "items": with_texts(names) });
+    let map =
+        |names: &[&str]| json!({ "type": "object", "additionalProperties": with_texts(names) });
+    let any_key = json!({ "type": "object", "additionalProperties": true });
+    let stored = object(json!({
+        "note": text, "lines": list(&["article", "discount"]), "boxes": map(&["size"]),
+        "gift": with_texts(&["from"]), "free": open, "tags": any_key, "extra": open,
+    }));
+    let served = object(json!({
+        "note": text, "lines": list(&["article"]), "boxes": map(&["size"]), "tags": with_texts(&[]), "extra": with_texts(&[]),
+    }));
+    create(shell, &crd("Bill", &[version("v1", &stored), version("v2", &served)]));
+    let in_stored =
+        |field: &str, schema: &Value| set(&format!("{SPEC}/properties/{field}"), schema);
+    let in_served = |field: &str, schema: &Value| {
+        set(&format!("{}/properties/{field}", SPEC.replace("/0/", "/1/")), schema)
+    };
+
+    for (field, schema, loss) in [
+        ("tip", &text, " would be dropped"),
+        ("lines/items/properties/tax", &text, "[].tax would be dropped"),
+        ("boxes", &map(&["size", "weight"]), ".*.weight would be dropped"),
+        ("note", &json!({ "type": "string", "nullable": true }), " stops keeping null"),
+    ] {
+        let name = field.split('/').next().unwrap();
+        let add = in_stored(field, schema);
+        let rejection = format!("(new v1 served as v2).spec.{name}{loss}");
+        shell.fails(&dry_run("bills", &json!([add])), &rejection);
+        shell.succeeds(&dry_run("bills", &json!([add, in_served(field, schema)])));
+    }
+    let add = in_stored("tip", &with_texts(&["amount", "currency"]));
+    let add_less = in_served("tip", &with_texts(&["amount"]));
+    shell.fails(&dry_run("bills", &json!([add, add_less])), ".spec.tip.currency would be dropped");
+    let webhook = json!({ "conversionReviewVersions": ["v1"], "clientConfig": { "url": "https://127.0.0.1:1" } });
+    for remedy in [
+        in_served("tip", &open),
+        set("/spec/versions/1/served", &false.into()),
+        set("/spec/conversion", &json!({ "strategy": "Webhook", "webhook": webhook })),
+    ] {
+        shell.succeeds(&dry_run("bills", &json!([add, remedy])));
+    }
+
+    let fields = ["lines/items/properties/discount", "gift", "free", "tags", "extra"];
+    let described = fields.map(|field| in_stored(&format!("{field}/description"), &"new".into()));
+    shell.succeeds(&dry_run("bills", &json!(described)));
+    shell.succeeds(&dry_run("bills", &json!([in_stored("gift/properties/to", &text)])));
 }
 
 /// Today's API cannot create such a CRD, but a cluster keeps those that it got through apiextensions.k8s.io/v1beta1.

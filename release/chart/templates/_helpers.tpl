@@ -21,6 +21,8 @@ annotations:
 
 {{/*
 A binding of a tenant. It survives an uninstall, but Argo CD may prune it, because `helm template` cannot find a dropped tenant.
+The capital of `Keep` matters: Helm's uninstall ignores the case, but its rollback and its upgrade spare only `keep`.
+So a rollback deletes the bindings of a later tenant, which the earlier revision cannot empty.
 Takes `root`, `name`, `namespace`, `role` and `subjects`.
 */}}
 {{- define "binding" -}}
@@ -31,7 +33,7 @@ metadata:
   namespace: {{ quote .namespace }}
   {{ include "labels" .root }}
   annotations:
-    helm.sh/resource-policy: keep
+    helm.sh/resource-policy: Keep
     argocd.argoproj.io/sync-options: Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ .role }} }

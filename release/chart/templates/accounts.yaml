@@ -21,7 +21,7 @@ rules:
   - { apiGroups: [{{ quote $group }}], resources: {{ toJson $statuses }}, verbs: [get, {{ $change }}] }
   {{- end }}
 
-{{- /* A binding without subjects is rendered, too. Otherwise Helm would keep it with its last account. */}}
+{{- /* A binding without subjects is rendered, too. Otherwise Helm would keep that of an earlier chart with its last account. */}}
 {{- range $namespace, $tenant := $.Values.tenants }}
 {{- $subjects := list }}
 {{- range $tenant.accounts }}
@@ -60,7 +60,7 @@ metadata:
 {{- end }}
 {{- end }}
 
-{{- /* Helm would keep the bindings of a dropped tenant, too. An installation must not stop an application that has outlived its guards. */}}
+{{- /* Helm would keep the bindings of a dropped tenant if an earlier chart or release has created them. An installation must not stop an application that has outlived its guards. */}}
 {{- if .Release.IsUpgrade }}
 {{- range include "droppedBindings" . | fromJsonArray }}
 ---

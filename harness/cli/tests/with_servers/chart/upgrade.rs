@@ -101,6 +101,12 @@ fn an_upgrade_empties_the_bindings_of_each_dropped_tenant(shell: &Shell) {
     }
     upgrade(&["a", "b"]);
     shell.await_success(&[list("a"), list("b"), list("other")].join("\n"), "");
+    // The revision before does not mention `b`, and the second rollback returns to this one.
+    shell.succeeds("helm rollback guards");
+    shell.await_error(&list("b"), "cannot list");
+    shell.succeeds(&[list("a"), list("other")].join("\n"));
+    shell.succeeds("helm rollback guards");
+    shell.await_success(&list("b"), "");
     shell.succeeds(&format!("{UPGRADE} {GROUP}"));
     for tenant in ["a", "b"] {
         shell.await_error(&list(tenant), "cannot list");

@@ -16,6 +16,8 @@ rules:
   - { apiGroups: [shop.example.com], resources: ["*/status", "*/finalizers"], verbs: [update] }
   # To notice a namespace that is being deleted.
   - { apiGroups: [""], resources: [namespaces], verbs: [get] }
+  # To record a restore, so that a repeat brings no deleted object back.
+  - { apiGroups: [""], resources: [configmaps], resourceNames: [restored.shop.example.com], verbs: [get, create, patch] }
   # To notice a version that hides fields. Only a list shows a kind that serves no version.
   - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get, list] }
 ---

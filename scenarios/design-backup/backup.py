@@ -75,15 +75,20 @@ class Invalid(Failure):
     pass
 
 
+class LacksOwners(Failure):
+    """All objects exist, so the application may start."""
+
+
 class Api:
     def __init__(self, socket_path: str) -> None:
         self.socket_path = socket_path
         self.discover = cache(lambda path: self.send("GET", path))
 
-    def send(self, method: str, path: str, body: Any = None, accept: str = "application/json") -> Any:
+    def send(self, method: str, path: str, body: Any = None, accept: str = "application/json", is_apply: bool = False) -> Any:
         """Repeats only the requests that the server has certainly not carried out."""
         request = f"{method} {path.split('?')[0]}"
-        headers = {"Content-Type": "application/merge-patch+json" if method == "PATCH" else "application/json", "Accept": accept, "User-Agent": MANAGER}
+        patch_format = "application/apply-patch+yaml" if is_apply else "application/merge-patch+json"
+        headers = {"Content-Type": patch_format if method == "PATCH" else "application/json", "Accept": accept, "User-Agent": MANAGER}
         # With escapes and spaces, a large object could exceed the size limit of a request.
         data = None if body is None else json.dumps(body, ensure_ascii=False, separators=(",", ":")).encode()
         for attempt in range(RETRY_SECONDS):
@@ -750,6 +755,39 @@ class OutsideOwners:
         return Found({}, problem)
 
 
+class Receipt:
+    """Records in the cluster that a file was restored. The application may have run since, so a missing object was deleted on purpose."""
+
+    def __init__(self, api: Api, group: str, file: Path) -> None:
+        self.api = api
+        self.name = f"restored.{group}"
+        self.path = f"/api/v1/namespaces/default/configmaps/{self.name}"
+        with file.open("rb") as data:
+            self.key = hashlib.file_digest(data, "sha256").hexdigest()
+        self.time = ""
+        # `write` reports a missing permission.
+        with suppress(NotFound, Forbidden):
+            self.time = api.send("GET", self.path).get("data", {}).get(self.key, "")
+
+    def forbid_revival(self, missing: list[str]) -> None:
+        if self.time and missing:
+            for path in missing:
+                log(f"{path}: deleted since the restore")
+            raise Failure(
+                f"this file was restored at {self.time}, and {len(missing)} of its objects were deleted since, so nothing was written. "
+                f"To bring them back, delete the ConfigMap {self.name} in the namespace default, and repeat the command"
+            )
+
+    def write(self) -> None:
+        """RBAC can limit an apply to one name, but no create. Each file has its own field manager, so that the other entries stay."""
+        entry = {self.key: self.time or time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}
+        receipt = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": self.name}, "data": entry}
+        try:
+            self.api.send("PATCH", f"{self.path}?fieldManager={self.key}&force=true", receipt, is_apply=True)
+        except Forbidden as failure:
+            log(f"WARNING: cannot record the restore, so a repeat would bring deleted objects back; apply the current role of the backup: {failure}")
+
+
 class Restore:
     def __init__(self, api: Api, selection: str, file: Path) -> None:
         self.api = api
@@ -773,6 +811,7 @@ class Restore:
         self.versions = {kind: version for kind, version in versions.items() if kind in self.kinds and kind in api.kinds(version)}
         log_other_storage(api, self.versions)
         self.graph = Graph(self.saved, self.was_exported, summary.get("deletedOwners", {}))
+        self.receipt = Receipt(api, selection.partition("/")[0], file)
         self.created_uids: set[str] = set()
         self.not_created: set[str] = set()
         self.stored: Objects = {}
@@ -852,6 +891,8 @@ class Restore:
 
     def restore(self, path: str) -> None:
         is_new = path not in self.stored
+        if is_new and self.receipt.time:
+            return
         if is_new:
             self.create(path)
         self.not_created.discard(path)
@@ -982,8 +1023,22 @@ class Restore:
         if partly_owned := self.count_partly_owned(unlinked):
             raise Failure(f"{partly_owned} objects have only some of their owners, so do not start the application; create the owners above or let this account read them, and repeat the restore")
         if unlinked:
-            raise Failure(f"all {len(compared)} objects exist, but {len(unlinked)} lack an owner; create the owners above or let this account read them, and repeat the restore")
+            raise LacksOwners(f"all {len(compared)} objects exist, but {len(unlinked)} lack an owner; create the owners above or let this account read them, and repeat the restore")
         log(f"all {len(compared)} objects equal the export")
+
+    def run(self, allow_others: bool) -> None:
+        self.receipt.forbid_revival([path for path in self.saved if path not in self.stored and path not in self.graph.collected])
+        if not allow_others and (others := self.count_others()):
+            raise Failure(f"the cluster has {others} objects that the export lacks, so nothing was written; check the context, or add --allow-other-objects")
+        failures = self.write()
+        try:
+            self.compare(allow_others)
+        except LacksOwners:
+            self.receipt.write()
+            raise
+        if failures:
+            raise Failure(f"{failures} requests failed; run the restore again")
+        self.receipt.write()
 
 
 class Listed(NamedTuple):
@@ -1093,11 +1148,18 @@ def restore_owned(api: Api, group: str, file: Path) -> None:
         with suppress(Conflict):
             api.send("POST", f"{path.rpartition('/')[0]}?fieldValidation=Strict", item)
 
+    def is_missing(path: str) -> bool:
+        with suppress(NotFound):
+            api.send("GET", path)
+            return False
+        return True
+
     def link(path: str) -> None:
         item = saved[path]
         stored = api.send("GET", path)
         if is_deleting(stored) or not contains(content(stored), content(item)):
             raise Failure(f"{path}: the cluster has another object of that name; to get the exported one, delete it and repeat the command")
+        restored.add(path)
         wanted = wanted_references(item)
         known = {Owner.of(item, reference) for reference in references(item)}
         others = [reference for reference in references(stored) if Owner.of(stored, reference) not in known]
@@ -1107,10 +1169,18 @@ def restore_owned(api: Api, group: str, file: Path) -> None:
             if problem := find(owner).problem:
                 raise Failure(f"{path}: exists, but its owner {owner} {problem}")
 
-    for_each("restoring", create, list(saved))
+    receipt = Receipt(api, group, file)
+    if receipt.time:
+        receipt.forbid_revival(list(filter(is_missing, saved)))
+    else:
+        for_each("restoring", create, list(saved))
     # The objects can own each other, so this looks up the owners again.
     owners = OutsideOwners(api)
-    if failures := for_each("adding owners", link, list(saved)):
+    restored: set[str] = set()
+    failures = for_each("adding owners", link, list(saved))
+    if len(restored) == len(saved):
+        receipt.write()
+    if failures:
         raise Failure(f"{failures} of {len(saved)} objects are missing, differ or lack an owner; correct the problems above, and repeat the command")
     log(f"all {len(saved)} owned objects exist with their owners")
 
@@ -1159,12 +1229,9 @@ def main() -> None:
         if args.command == "restore-owned":
             return restore_owned(api, group, args.file)
         restore = Restore(api, args.selection, args.file)
-        if args.command == "restore" and not args.allow_other_objects and (others := restore.count_others()):
-            raise Failure(f"the cluster has {others} objects that the export lacks, so nothing was written; check the context, or add --allow-other-objects")
-        failures = restore.write() if args.command == "restore" else 0
+        if args.command == "restore":
+            return restore.run(args.allow_other_objects)
         restore.compare(args.allow_other_objects)
-        if failures:
-            raise Failure(f"{failures} requests failed; run the restore again")
 
 
 if __name__ == "__main__":

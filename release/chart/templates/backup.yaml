@@ -17,6 +17,7 @@ rules:
   - { apiGroups: [{{ quote $group }}], resources: ["*"], verbs: [get, list, create, patch, delete] }
   - { apiGroups: [{{ quote $group }}], resources: ["*/status", "*/finalizers"], verbs: [update] }
   - { apiGroups: [""], resources: [namespaces], verbs: [get] }
+  - { apiGroups: [""], resources: [configmaps], resourceNames: [restored.{{ $group }}], verbs: [get, create, patch] }
   # A list cannot be limited by name. It shows only schemas, which the API server also publishes to each client.
   - { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get, list] }
 ---

@@ -30,6 +30,7 @@ fn a_restore_keeps_each_live_object() {
         outside_owners_and_cycles_are_restored,
         a_repeat_adds_only_the_missing_owner,
         owned_objects_survive,
+        a_repeat_revives_no_deleted_object,
         promise::seeded_graphs_survive,
         the_earlier_export_and_role_still_work,
     ]);
@@ -110,9 +111,33 @@ fn other_objects_stop_a_restore_before_its_first_write(clusters: &Clusters) {
     assert_eq!(after, before);
 
     old.delete(&newer, "Background");
-    old.delete(&returned, "Background");
     restore(clusters, "old", 0);
-    assert!(clusters.read_with_kubectl("old").contains_key("returned"));
+}
+
+fn a_repeat_revives_no_deleted_object(clusters: &Clusters) {
+    let Clusters { old, new, shell, .. } = clusters;
+    let cancelled = old.add(PARCEL, "cancelled", &[]);
+    let key = old.add(SECRET, "key", &[reference(&cancelled)]);
+    // Its absence is no deletion by the application.
+    let garbage = old.add(PARCEL, "abandoned", &[DEPOT.gone("closed")]);
+    export(clusters);
+    shell.succeeds(&format!("{SCRIPT} export-owned {GROUP} owned.gz --context old"));
+    let restore_owned = format!("{SCRIPT} restore-owned {GROUP} owned.gz --context new");
+    restore(clusters, "new", 0);
+    shell.succeeds_twice(&restore_owned);
+    new.delete(&garbage, "Background");
+    restore(clusters, "new", 0);
+
+    new.delete(&key, "Background");
+    new.delete(&cancelled, "Background");
+    assert_contains(&restore(clusters, "new", 1), &["cancelled: deleted since the restore"]);
+    shell.fails(&restore_owned, "key: deleted since the restore");
+    assert!(clusters.read_with_kubectl("new").is_empty());
+
+    shell.succeeds(&format!("{NEW} -n default delete configmap restored.{GROUP}"));
+    restore(clusters, "new", 0);
+    shell.succeeds(&restore_owned);
+    assert_owners(&clusters.read_with_kubectl("new"), "key", &["cancelled"]);
 }
 
 fn an_export_keeps_an_earlier_one_that_has_more(clusters: &Clusters) {

@@ -126,6 +126,11 @@ fn large_secrets_are_found_between_small_ones() {
     };
     assert_eq!(count, "600");
     assert!((160.0..200.0).contains(&megabytes.parse::<f64>().unwrap()), "{row}");
+
+    let delete = format!("group= plural=secrets\n{}", commands_of("oom-killed.md")[4]);
+    incident.shell.succeeds(&format!("{delete}\ngrep sh.helm.release found.txt > surplus.txt"));
+    incident.shell.succeeds_twice(&delete);
+    incident.shell.succeeds("test $(wc -l < found.txt) = 400; ! grep helm found.txt");
     incident.shell.fails(&format!("{DIAGNOSE} memory --context wrong"), "wrong");
     incident.shell.await_success("! ls | grep diagnose-", "");
 }
@@ -182,7 +187,7 @@ fn no_write_erases_a_hidden_field_and_the_chart_follows_the_first_aid() {
     let names = &blocks("oom-killed.md", "sh")[0].text;
     let page: Vec<_> =
         commands_of("oom-killed.md").iter().map(|block| format!("{names}{block}")).collect();
-    let [_, first_aid, hide_kind, hide_field, undo, remove_first_aid] = &page[..] else {
+    let [_, first_aid, hide_kind, hide_field, delete, undo, remove_first_aid] = &page[..] else {
         panic!("the page has changed")
     };
     shell.succeeds_twice(&format!(
@@ -243,7 +248,10 @@ fn no_write_erases_a_hidden_field_and_the_chart_follows_the_first_aid() {
         let error = incident.send(method, path, body).unwrap_err();
         assert!(error.contains("a write would erase it"), "{method} {path}: {error}");
     }
-    shell.succeeds("kubectl -n tenant-1 delete shipment surplus; kubectl -n tenant-1 label order innocent-0 a=b");
+    shell.succeeds_twice(delete);
+    shell.succeeds("test $(wc -l < found.txt) = 3; grep /surplus found.txt > surplus.txt");
+    shell.succeeds_twice(delete);
+    shell.succeeds("test $(wc -l < found.txt) = 2; kubectl -n tenant-1 label order innocent-0 a=b");
     shell.fails("scenarios/design-backup/backup.py export shop.example.com all.gz", "has hidden");
 
     shell.succeeds_twice(undo);

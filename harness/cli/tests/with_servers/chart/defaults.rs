@@ -109,6 +109,8 @@ fn await_attempts_to_delete(shell: &Shell, namespace: &str) -> String {
 
 fn the_manual_rescues_the_orders(shell: &Shell, cluster: &Cluster, before: &Value) {
     let [.., rescue] = &commands_of("design.md")[..] else { panic!("the page has changed") };
+    // A rescue that could not remove the references must not look finished.
+    shell.run(&format!("xargs() {{ false; }}\n{rescue}"), "").unwrap_err();
     for _ in 0..2 {
         shell.succeeds(rescue);
         let namespace = cluster.get("/api/v1/namespaces/tenant-1");

@@ -403,7 +403,7 @@ class Reading(NamedTuple):
 
 
 METRIC = re.compile(
-    r"^(process_start_time_seconds|process_resident_memory_bytes|apiserver_(?:storage_size_bytes|request_total|resource_objects|resource_size_estimate_bytes"
+    r"^(process_start_time_seconds|process_resident_memory_bytes|apiserver_(?:storage_size_bytes|request_total|request_duration_seconds_(?:sum|count)|resource_objects|resource_size_estimate_bytes"
     r"|init_events_total|(?:storage|cache)_list_returned_objects_total))(?:\{(.*)\})? (\S+)",
     re.MULTILINE,
 )
@@ -423,6 +423,9 @@ def parse_metrics(text: str) -> Reading:
             reading.by_kind["loads"][name] += value * is_load
             reading.by_kind["rejected loads"][name] += value * (is_load and labels["code"] == "429")
             reading.by_kind["writes"][name] += value * (labels["verb"] in WRITE_VERBS and not labels.get("dry_run"))
+        elif metric.startswith("apiserver_request_duration_"):
+            is_list = labels["verb"] == "LIST" and labels["scope"] != "resource"
+            reading.by_kind["list seconds" if metric.endswith("_sum") else "lists"][name] += value * is_list
         elif metric.startswith("apiserver_resource_"):
             reading.by_kind[metric][name] = value
         elif metric != "apiserver_cache_list_returned_objects_total" or 'storage="watchcache"' not in text:
@@ -435,7 +438,7 @@ class Metrics:
     """Each reading has a new connection, so that a load balancer can send it to another API server."""
 
     def __init__(self, kubectl_options: list[str], servers: list[str]) -> None:
-        self.command = ["kubectl", "get", "--raw=/metrics", "--request-timeout=5s", *kubectl_options]
+        self.command = ["kubectl", "get", "--raw=/metrics", f"--request-timeout={REQUEST_SECONDS}s", *kubectl_options]
         self.servers = servers
         self.processes: dict[float, list[Reading]] = defaultdict(list)  # By their start time.
         self.first_attempt = time.time()
@@ -488,6 +491,15 @@ class Metrics:
             increase += readings[-1].by_kind[counter][name] - before
         times = [reading.time for reading in self.readings()]
         return increase / max(max(times) - min(times), 1) if times else 0
+
+    def running_lists(self, name: Name, count: int) -> float:
+        """Returns how many LISTs of all objects ran at once in the busiest API server, on average. A LIST of a part counts as that part."""
+        highest = 0.0
+        for first, *_, last in (readings for readings in self.processes.values() if len(readings) > 1):
+            seconds, lists, objects = (last.by_kind[counter][name] - first.by_kind[counter][name] for counter in ("list seconds", "lists", "sent objects"))
+            part = min(objects / max(lists * count, 1), 1)
+            highest = max(highest, part * seconds / max(last.time - first.time, BURST_SECONDS))
+        return highest
 
     def burst(self, counter: str, name: Name) -> float:
         """Returns the highest increase in one API server within BURST_SECONDS. A busy server delays its metrics, so two readings can be further apart."""
@@ -549,7 +561,8 @@ def report_memory(kinds: list[Kind], metrics: Metrics) -> bool:
         loading = metrics.burst("sent objects", kind.name) / max(kind.count, 1)
         # Until it has loaded a custom kind, the server rejects its clients, which retry every second or so.
         waiting = metrics.burst("rejected loads", kind.name) / BURST_SECONDS if kind.is_custom else 0
-        return max(loading, waiting)
+        # A server that lacks CPU time starts few loads, because the earlier ones are still running.
+        return max(loading, waiting, metrics.running_lists(kind.name, kind.count))
 
     clients = {kind.name: count_clients(kind) for kind in kinds}
 

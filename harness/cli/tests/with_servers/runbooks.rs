@@ -150,9 +150,23 @@ fn a_storm_on_one_of_three_servers_differs_from_a_large_kind() {
             incident.create(&format!("{SHOP}/shipments"), &shipment(&format!("s{number}"), 5000));
         }
     };
+    // The name of a server's Lease is a hash of its host's name, so these three servers share one.
+    let renew_other_leases = || {
+        for name in ["second", "third"] {
+            let lease = json!({
+                "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
+                "metadata": { "name": name, "labels": { "apiserver.kubernetes.io/identity": "kube-apiserver" } },
+                "spec": { "leaseDurationSeconds": 3600, "renewTime": "NOW" },
+            });
+            let apply =
+                r#"sed "s/NOW/$(date -u +%FT%T.000000Z)/" | kubectl apply -n kube-system -f -"#;
+            incident.shell.run(apply, &lease.to_string()).unwrap();
+        }
+    };
     add_shipments(0..15);
     incident.diagnose("oom-killed.md", "", NO_CAUSE);
 
+    renew_other_leases();
     // Each client keeps its connection, and thus its server.
     let is_over = AtomicBool::new(false);
     let storm = std::thread::scope(|scope| {
@@ -163,13 +177,15 @@ fn a_storm_on_one_of_three_servers_differs_from_a_large_kind() {
                 }
             });
         }
-        let output = incident.shell.run(&format!("{DIAGNOSE} memory --seconds 20"), "");
+        let output =
+            incident.shell.command(&format!("{DIAGNOSE} memory --seconds 20 >&2")).output();
         is_over.store(true, Ordering::Relaxed);
-        output.unwrap()
+        assert_exit(&output.unwrap(), 0)
     });
     assert!(storm.contains("a watch storm: shipments.") && !storm.contains("Only"), "{storm}");
 
     add_shipments(15..120);
+    renew_other_leases();
     let only_one = format!("--metrics-from {}", incident.cluster.local.servers()[1]);
     let output = incident.diagnose("oom-killed.md", &only_one, 0);
     for text in
@@ -312,12 +328,22 @@ fn a_full_etcd_shows_its_cause_and_passes_the_proof_only_with_room() {
     assert_eq!(binding(), before);
 
     shell.succeeds(shrink);
-    incident.fill_etcd(|number| {
-        let event = json!({ "metadata": { "name": format!("e{number}") }, "involvedObject": { "namespace": "tenant-1" }, "message": text_of(200_000) });
-        incident.send("POST", &format!("{CORE}/events?fieldManager=culprit"), &event)
-    });
+    let event = json!({ "metadata": { "generateName": "e" }, "involvedObject": { "namespace": "tenant-1" }, "message": text_of(200_000) });
+    let add_event =
+        |_| incident.send("POST", &format!("{CORE}/events?fieldManager=culprit"), &event);
+    incident.fill_etcd(add_event);
     incident.assert_cause("etcd-full.md", &["too many objects: events", WRITER]);
-    shell.succeeds(shrink);
+    // Defragmentation also frees the gaps between current objects, so these must fill the file several times.
+    let size =
+        format!("{access}\netcdctl endpoint status --write-out json | jq '.[0].Status.dbSize'");
+    loop {
+        shell.succeeds(shrink);
+        if shell.succeeds(&size).trim().parse::<u64>().unwrap() + 1_000_000 > spec.etcd.quota_bytes
+        {
+            break;
+        }
+        incident.fill_etcd(add_event);
+    }
     shell.run(proof, "").unwrap_err();
     shell.succeeds("kubectl delete events --all --wait=false -n tenant-1");
     shell.succeeds(&format!("{shrink}\n{proof}"));

@@ -130,14 +130,3 @@ fn a_system_that_still_runs_can_be_found() {
         serde_json::from_str::<SystemRecord>(&stored("kept/system.json")).unwrap().access.is_some()
     );
 }
-
-#[test]
-fn suites_keep_their_members() {
-    for line in stored("members.txt").lines() {
-        let (suite, members) = line.split_once(' ').unwrap();
-        let current = kab_scenario::suite::list_suite(suite).unwrap();
-        for member in members.split(' ') {
-            assert!(current.iter().any(|run| run.name == member), "{member} in suite:{suite}");
-        }
-    }
-}

@@ -188,6 +188,6 @@ fn the_folder_of_the_application_contains_no_guard(shop: &Shell, cluster: &Clust
     }
     let bindings =
         cluster.get("/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings");
-    // Those of the guards, and the withdrawn one.
-    assert_eq!(bindings["items"].as_array().unwrap().len(), 7);
+    // Those of the guards.
+    assert_eq!(bindings["items"].as_array().unwrap().len(), 6);
 }

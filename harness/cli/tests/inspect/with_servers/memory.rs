@@ -22,9 +22,10 @@ async fn kab_foresees_a_storm_and_does_not_load_a_kind_that_may_not_fit() {
     plane
         .apply(&crd("Shipment", "{ type: object, x-kubernetes-preserve-unknown-fields: true }"))
         .await;
+    // The prediction starts from the server's current memory, so it must be well above the 4 GB that kab assumes.
     let spec = json!({ "records": vec![json!({ "sku": "12345678", "count": 10 }); 2000] });
     plane
-        .apply_all((0..60).map(|i| object("Shipment", "default", &format!("s{i}"), spec.clone())))
+        .apply_all((0..80).map(|i| object("Shipment", "default", &format!("s{i}"), spec.clone())))
         .await;
     let path = "/apis/test.example.com/v1/shipments?watch=true&sendInitialEvents=false&resourceVersionMatch=NotOlderThan";
     let watches = join_all((0..160).map(|_| plane.open(path))).await;
@@ -55,7 +56,7 @@ async fn kab_foresees_a_storm_and_does_not_load_a_kind_that_may_not_fit() {
     assert_eq!(with(&[]).get("checks", "watch-storm")["status"], "passed");
 
     let small = ["--memory-limit", "256MiB"];
-    with(&small).assert_finding(&format!("api-server-memory/{KIND}"), "warning", &["60 objects"]);
+    with(&small).assert_finding(&format!("api-server-memory/{KIND}"), "warning", &["80 objects"]);
 
     drop(watches);
     plane.local.restart("kube-apiserver", &plane.supervisor).await.unwrap();

@@ -5,7 +5,7 @@ use kab_evidence::record::Verdict::{Confirmed, Inconclusive, Refuted};
 use kab_evidence::results::{Answer, PredictedUse};
 use kab_verdict::CellMeasurements;
 use kab_verdict::claim::evaluate_claim;
-use kab_verdict::cost::{CostModel, Workload};
+use kab_verdict::cost::{CostModel, Shape, Workload};
 use kab_verdict::server::{Memory, Servers};
 use serde_json::json;
 
@@ -133,4 +133,33 @@ fn the_model_says_yes_up_to_two_thirds_of_the_memory_and_no_above_all_of_it() {
         assert_eq!(with_limit(need.memory_after_crash).recovers, Some(answer), "{percent}");
     }
     assert_eq!(model.predicted_use(&workload, Some(LIMIT)).allowed_memory, Some(2_000_000_000));
+}
+
+/// The calculator and `kab inspect` are held to the same table. The suite's API server has the default seats.
+#[test]
+fn each_shared_case_gets_the_verdict_of_its_answer() {
+    let claims = kab_scenario::load("your-crd-watches", &[]).unwrap().scenario.spec.claims;
+    let claim = claims.iter().find(|claim| claim.id == "it-recovers").unwrap();
+    for case in cases::all().iter().filter(|case| case.seats.is_none()) {
+        let Shape { bytes, fields, structure } = Shape::of(&case.object());
+        let workload = Workload {
+            objects: case.objects as f64,
+            bytes,
+            fields,
+            structure: Some(structure),
+            writes: case.writes as f64,
+            subscribers: case.watchers as f64,
+            priority_level: case.priority_level,
+            ..Workload::default()
+        };
+        let limit = case.gigabytes * 1_000_000_000;
+        let predicted = CostModel::published().predicted_use(&workload, Some(limit));
+        let expected = match case.answer.as_str() {
+            "Yes" => Confirmed,
+            "Probably not" | "No" => Refuted,
+            _ => Inconclusive,
+        };
+        let found = evaluate_claim(claim, &cell(LIMIT / 4, 0, predicted), &[]);
+        assert_eq!(found.verdict, expected, "{case:?}");
+    }
 }

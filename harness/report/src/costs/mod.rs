@@ -14,7 +14,7 @@ use crate::display::table::Table;
 /// The text below the tables of the front page.
 pub(crate) const LIMITS: &str = "Plan memory by the peak (RSS), for each API server. The totals leave out etcd's own \
     memory, the controller manager, whose garbage collector caches the metadata of every object, your informers, and \
-    the rest of the cluster. Writes and restarts raise the peak further; the form “Your case” adds both. The CPU time per write holds only near its \
+    the rest of the cluster. Writes and restarts raise the peak further; the calculator adds both. The CPU time per write holds only near its \
     measured rate: at hundreds of creates per second, a write costs about half of it.";
 
 /// Returns the tables for the front page: example objects, then costs per unit, then errors.

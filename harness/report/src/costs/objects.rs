@@ -101,8 +101,8 @@ fn held_out(costs: &ObjectCosts) -> Table {
             "Objects",
             "etcd, from a sample",
             "Heap, from a sample",
-            "etcd, range from size and fields",
-            "Heap, range from size and fields",
+            "etcd, range from the size alone",
+            "Heap, range from the size alone",
         ],
     );
     let marked = |predicted: f64, measured: f64, target: f64| {
@@ -118,8 +118,8 @@ fn held_out(costs: &ObjectCosts) -> Table {
             let predicted = costs.per_object(&sample.shape);
             cells.push(marked(predicted.etcd, measured.etcd, TARGET.etcd));
             cells.push(marked(predicted.heap, measured.heap, TARGET.heap));
-            let extremes = Shape::extremes(sample.shape.bytes, sample.shape.fields);
-            let [low, high] = extremes.map(|shape| costs.per_object(&shape));
+            let real = Shape::of_real_objects(sample.shape.bytes);
+            let [low, _, high] = real.map(|shape| costs.per_object(&shape));
             cells.push(range(low.etcd, high.etcd, measured.etcd));
             cells.push(range(low.heap, high.heap, measured.heap));
             table.row(&sample.name, cells);

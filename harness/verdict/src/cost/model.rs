@@ -1,4 +1,4 @@
-//! Predictions for a workload. `cost.js` of the reports computes the same in a browser.
+//! Predictions for a workload. `cost.js` of the calculator computes the same in a browser.
 
 use kab_evidence::record::RunRecord;
 use schemars::JsonSchema;
@@ -79,6 +79,9 @@ pub struct Workload {
     /// CPU cores of the API server; none for those of our tests.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cores: Option<f64>,
+    /// The requests that API Priority and Fairness lets it run at a time; none for its default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seats: Option<f64>,
     /// The watchers use streamed lists instead of LISTs.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub streamed: bool,
@@ -90,6 +93,10 @@ pub struct Workload {
 impl Workload {
     pub(super) fn cores(&self) -> f64 {
         self.cores.unwrap_or(RULES.machine_cores)
+    }
+
+    pub(super) fn seats(&self) -> f64 {
+        self.seats.unwrap_or(RULES.default_seats)
     }
 
     /// Each served version has a watch cache of its own, with all objects.

@@ -5,15 +5,15 @@ use serde::{Deserialize, Serialize};
 
 use super::{RULES, Workload};
 
-/// API Priority and Fairness lets about this many LISTs of service accounts run at a time.
+/// API Priority and Fairness lets about this many LISTs of service accounts run at a time, with its default seats.
 const MAX_LISTS: f64 = 50.0;
 
 /// The same until the restarted server has counted the objects: it then takes each LIST for a small one. It only
 /// applies to LISTs of a share, to which it is fitted.
 const MAX_UNCOUNTED_LISTS: f64 = 400.0;
 
-/// The same in the priority level of the recommended design, with a response that is still being sent.
-const MAX_QUEUED_LISTS: f64 = 4.0;
+/// The priority level of the recommended design has one of this many shares of the seats.
+const SHARES: f64 = 246.0;
 
 /// A running LIST has a deep copy of all objects, which shares only their strings. Go lets the heap double.
 const COPIES_PER_LIST: f64 = 2.0;
@@ -39,7 +39,29 @@ const STREAM_CPU_PER_BYTE: f64 = 70e-9;
 /// Seconds that a list needs for an object which its selector rejects.
 const SKIP_CPU: f64 = 0.5e-6;
 
-/// The recovery after a restart of the API server, or after a change of the CRD.
+/// The CPU times of a machine, as factors of the constants above.
+#[derive(Clone, Copy)]
+struct Machine {
+    /// Of loading and listing an object.
+    objects: f64,
+    /// Of compressing and streaming it.
+    sending: f64,
+}
+
+const XEON: Machine = Machine { objects: 1.0, sending: 1.0 };
+const EPYC: Machine = Machine { objects: 0.65, sending: 0.3 };
+
+/// The times of a recovery on the faster of our two machines.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct FasterTimes {
+    /// Seconds until all watchers are current.
+    pub seconds: f64,
+    /// Seconds for one LIST, while the others run beside it.
+    pub list_seconds: f64,
+}
+
+/// The recovery after a restart of the API server, or after a change of the CRD. Its times are those of the slower machine.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Restart {
@@ -57,6 +79,8 @@ pub struct Restart {
     pub load_seconds: f64,
     /// Seconds for one LIST, while the others run beside it. It is 0 for streamed lists, which have no timeout.
     pub list_seconds: f64,
+    /// Two of these times on the faster machine.
+    pub faster: FasterTimes,
 }
 
 /// What the rest of the model predicts for a workload.
@@ -74,6 +98,11 @@ pub(super) struct Basis {
 
 impl Restart {
     pub(super) fn of(workload: &Workload, basis: Basis) -> Self {
+        let Self { seconds, list_seconds, .. } = Self::on(EPYC, workload, basis);
+        Self { faster: FasterTimes { seconds, list_seconds }, ..Self::on(XEON, workload, basis) }
+    }
+
+    fn on(machine: Machine, workload: &Workload, basis: Basis) -> Self {
         let Workload { objects, bytes, subscribers, streamed, .. } = *workload;
         let Basis { heap, listed, loaded, busy_cores } = basis;
         let share = workload.selected.unwrap_or(1.0);
@@ -90,16 +119,18 @@ impl Restart {
         let lists = memory_of(running);
 
         let cores = workload.cores();
-        let load_cpu = workload.caches() * objects * (LOAD_CPU + LISTS_PER_LOAD * listed);
+        let per_loaded = machine.objects * (LOAD_CPU + LISTS_PER_LOAD * listed);
+        let load_cpu = workload.caches() * objects * per_loaded;
         // We have not seen whether further cores load a cache faster.
         let load_cores = RULES.idle_cores(cores.min(RULES.machine_cores), busy_cores);
         let load_seconds = START_SECONDS + load_cpu / load_cores;
 
-        let per_object = if streamed {
-            listed + STREAM_CPU_PER_OBJECT + STREAM_CPU_PER_BYTE * bytes
+        let sent = if streamed {
+            STREAM_CPU_PER_OBJECT + STREAM_CPU_PER_BYTE * bytes
         } else {
-            listed + GZIP_CPU * bytes
+            GZIP_CPU * bytes
         };
+        let per_object = machine.objects * listed + machine.sending * sent;
         let one_list = objects * (share * per_object + (1.0 - share) * SKIP_CPU);
         // A list uses one core at most.
         let at_once = (running / share).max(1.0);
@@ -113,18 +144,22 @@ impl Restart {
             seconds: load_seconds + subscribers * one_list / list_cores,
             load_seconds,
             list_seconds: if has_timeout { at_once * one_list / list_cores } else { 0.0 },
+            faster: FasterTimes::default(),
         }
     }
 }
 
-/// Returns how many lists run at a time if the API server allows `limit`. Ten lists of a tenth count as one.
+/// Returns how many lists run at a time if the API server's default seats allow `limit`. Ten lists of a tenth count as one.
 fn whole_lists(workload: &Workload, limit: f64) -> f64 {
     // The first lists end before the last ones start, so a limit is approached gradually.
     let running = |watchers: f64, limit: f64| watchers * limit / (watchers + limit);
+    let limit = limit * workload.seats() / RULES.default_seats;
     let unqueued = workload.selected.unwrap_or(1.0) * running(workload.subscribers, limit);
     if !workload.priority_level {
         return unqueued;
     }
+    // One more response is still being sent.
+    let max_queued = (workload.seats() / SHARES).ceil() + 1.0;
     // With a level for each tenant, more of the small lists run at a time.
-    unqueued.min(running(workload.whole_watchers().min(MAX_QUEUED_LISTS), MAX_LISTS))
+    unqueued.min(running(workload.whole_watchers().min(max_queued), MAX_LISTS))
 }

@@ -11,11 +11,14 @@ use super::Restart;
 pub struct Rules {
     /// A prediction of memory can be wrong by a factor of 1.5, so only this share of a limit is safe.
     pub memory_share: f64,
-    /// Up to this share of the memory, the priority level is only a precaution: no run of the fit needed a quarter more
-    /// than predicted. The same share applies to the timeout of a LIST.
-    pub precaution_share: f64,
-    /// The memory that the calculator assumes if the user does not know it.
+    /// No published run needed less than the prediction divided by this, so a "No" must exceed the limit by it.
+    pub model_error: f64,
+    /// The memory of a small API server. `kab inspect` passes no higher need without knowing the limit.
     pub assumed_memory: f64,
+    /// The API server's default for the sum of `--max-requests-inflight` and `--max-mutating-requests-inflight`.
+    pub default_seats: f64,
+    /// The seats of a large EKS cluster, which the calculator assumes for each managed one.
+    pub managed_seats: f64,
     /// This share of etcd's quota is safe, because its file also has free pages.
     pub etcd_share: f64,
     /// The share of the quota that one application gets in a shared cluster.
@@ -34,6 +37,8 @@ pub struct Rules {
     pub max_cores: f64,
     /// The longest predicted recovery that is safe. It leaves a margin to the five minutes that the tests allow.
     pub recovery_seconds: f64,
+    /// Those five minutes. Some recoveries with a longer prediction did not end.
+    pub tested_recovery_seconds: f64,
     /// The longest predicted LIST that is safe: Kubernetes' own objective, and half of the timeout.
     pub list_seconds: f64,
     /// The API server ends a LIST after this time, which is the default of `--request-timeout`.
@@ -56,8 +61,10 @@ pub struct Rules {
 
 pub const RULES: Rules = Rules {
     memory_share: 2.0 / 3.0,
-    precaution_share: 0.8,
+    model_error: 1.25,
     assumed_memory: 4e9,
+    default_seats: 600.0,
+    managed_seats: 2000.0,
     etcd_share: 0.5,
     application_share: 0.5,
     tested_etcd: 0.5e9,
@@ -67,6 +74,7 @@ pub const RULES: Rules = Rules {
     tested_cores: 1.14,
     max_cores: 32.0,
     recovery_seconds: 180.0,
+    tested_recovery_seconds: 300.0,
     list_seconds: 30.0,
     list_timeout: 60.0,
     streamed_watchers: 50.0,

@@ -1,4 +1,4 @@
-//! The properties of an object that decide its costs. `cost.js` of the reports counts in the same way.
+//! The properties of an object that decide its costs. `cost.js` of the calculator counts in the same way.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,9 +14,6 @@ const MANAGED_KEY_BYTES: f64 = 8.0;
 const MANAGED_ENTRY_BYTES: usize = 6;
 
 const ASSUMED_NAME_BYTES: f64 = 10.0;
-
-/// The size of the smallest named map with a field: `"a":{"b":1},`.
-const MIN_NAMED_MAP_BYTES: f64 = 12.0;
 
 /// The data of an object, without its type, its name, and the metadata that the API server sets.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -65,20 +62,6 @@ impl Shape {
         let managed_bytes = fields * (ASSUMED_NAME_BYTES + MANAGED_KEY_BYTES);
         let structure = Structure { maps: 4.0, managed_keys: fields, managed_bytes };
         Self { bytes, fields, structure }
-    }
-
-    /// The cheapest and the most expensive usual nesting, for an object of which only size and fields are known:
-    /// all fields in one list, or each in a named map of its own.
-    pub fn extremes(bytes: f64, fields: f64) -> [Self; 2] {
-        [0.0, fields.min(bytes / MIN_NAMED_MAP_BYTES)].map(|named_maps| {
-            let managed_keys = 2.0 + 2.0 * named_maps;
-            let structure = Structure {
-                maps: 4.0 + 2.0 * named_maps,
-                managed_keys,
-                managed_bytes: managed_keys * (ASSUMED_NAME_BYTES + MANAGED_KEY_BYTES),
-            };
-            Self { bytes, fields, structure }
-        })
     }
 
     fn count(&mut self, value: &Value, managed: bool) {
@@ -161,20 +144,6 @@ mod tests {
         let keyed = json!({ "f:x": {}, "f:list": { "k:{\"id\":7}": { ".": {}, "f:id": {} } } });
         let with_keys = Structure { maps: 9.0, managed_keys: 7.0, managed_bytes: 82.0 };
         assert_eq!(structure(Some(keyed)), with_keys);
-    }
-
-    #[test]
-    fn the_extremes_enclose_a_list_of_numbers_and_nested_maps_but_not_one_deep_chain() {
-        let costs = crate::cost::CostModel::published().objects;
-        let is_enclosed = |spec: Value| {
-            let shape = Shape::of(&json!({ "spec": spec }));
-            let heap = |shape: Shape| costs.per_object(&shape).heap;
-            let [low, high] = Shape::extremes(shape.bytes, shape.fields).map(heap);
-            (low..=high).contains(&heap(shape))
-        };
-        assert!(is_enclosed(json!({ "numbers": vec![7; 500] })));
-        assert!(is_enclosed((0..25).fold(json!(1), |inner, _| json!({ "id": 1, "next": inner }))));
-        assert!(!is_enclosed((0..25).fold(json!(1), |inner, _| json!({ "next": inner }))));
     }
 
     #[test]

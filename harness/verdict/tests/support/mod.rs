@@ -2,6 +2,7 @@
 //! real runs use. Tests inject faults before saving. The report crate shares this module.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used)]
 
+pub mod cases;
 pub mod record;
 pub mod search;
 pub mod servers;

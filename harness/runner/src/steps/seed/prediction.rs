@@ -15,6 +15,7 @@ pub(super) fn predict(objects: u64, shape: Shape, load: ExpectedLoad, spec: &Spe
         selected: None,
         versions: Some(spec.entity.as_ref().map_or(1, Entity::served_versions) as f64),
         cores: spec.cluster.apiserver.cpus.map(f64::from),
+        seats: None,
         streamed: load.streamed_lists,
         priority_level: load.priority_level,
     };

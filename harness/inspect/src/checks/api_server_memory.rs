@@ -1,9 +1,9 @@
 //! Custom resources that fill the API server's memory.
 
 use kab_report::display::numbers::counted;
-use kab_verdict::cost::RULES;
+use kab_verdict::cost::{Fit, RULES};
 
-use super::forecast::{Forecast, is_safe, lacks_limit, size};
+use super::forecast::{Forecast, answer, is_safe, lacks_limit, size};
 use crate::evidence;
 use crate::inspection::{About, Findings};
 use crate::read::Snapshot;
@@ -55,6 +55,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
                 "It keeps all {objects} of this kind decoded, and loads them again after each restart, so it can stay in a \
                  crash loop once they no longer fit."
             ))
+            .detail(answer(Fit::of_memory(peak, limit.bytes as f64)))
             .detail("The estimate can be wrong by a factor of 1.5.")
             .remedy(format!(
                 "Delete objects while the API server still runs, and limit their number with a ResourceQuota. Otherwise, \

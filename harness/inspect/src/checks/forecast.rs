@@ -1,7 +1,7 @@
 //! Predicts what the custom resources use, with the cost model that the calculator uses.
 
 use kab_report::display::numbers::byte_size;
-use kab_verdict::cost::{CostModel, Prediction, RULES, Restart, Shape, Workload};
+use kab_verdict::cost::{CostModel, Fit, Prediction, RULES, Restart, Shape, Workload};
 use kab_verdict::value::to_count;
 
 use super::kinds;
@@ -90,6 +90,7 @@ fn predict_with(snapshot: &Snapshot, kind: &Kind, priority_level: bool) -> Optio
             subscribers: subscribers as f64,
             selected: Some(selected),
             versions: Some(kind.caches() as f64),
+            seats: seats(snapshot),
             priority_level,
             ..Workload::default()
         })
@@ -106,7 +107,15 @@ fn predict_with(snapshot: &Snapshot, kind: &Kind, priority_level: bool) -> Optio
     all.restart.memory += lists - all.restart.lists;
     all.restart.lists = lists;
     all.restart.list_seconds = all.restart.list_seconds.max(large.list_seconds);
+    all.restart.faster.list_seconds =
+        all.restart.faster.list_seconds.max(large.faster.list_seconds);
     Some(all)
+}
+
+/// Each priority level rounds its share of the seats up, so their sum is a little above the flags, which are round numbers.
+pub fn seats(snapshot: &Snapshot) -> Option<f64> {
+    let sum = snapshot.metrics.as_ref().ok()?.seats?;
+    Some((sum / 50 * 50).max(50) as f64)
 }
 
 fn watches(snapshot: &Snapshot, kind: &Kind) -> Watches {
@@ -129,6 +138,11 @@ pub fn lacks_limit(need: f64, out: &mut Findings<'_>) {
         RULES.assumed_memory / 1e9
     );
     out.not_seen(&Unseen::new("memory-limit", why));
+}
+
+/// Returns the sentence with the calculator's answer.
+pub fn answer(fit: Fit) -> String {
+    format!("In the words of kab's calculator: {}.", fit.words())
 }
 
 pub fn size(bytes: f64) -> String {

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use kab_verdict::cost::{RULES, Restart};
+use kab_verdict::cost::{Fit, RULES, Restart};
 use kab_verdict::value::to_count;
 
-use super::forecast::{Forecast, KindForecast, is_safe, lacks_limit, size};
+use super::forecast::{Forecast, KindForecast, answer, is_safe, lacks_limit, seats, size};
 use super::priority_level::{self, Queued};
 use super::roughly;
 use crate::evidence;
@@ -71,6 +71,15 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         let finding = out.warning(name, title);
         finding.detail(storm.describe(one));
         finding.details.extend(limit.map(|limit| limit.origin.clone()));
+        let of_times = Fit::of_times(&Restart { seconds: storm.seconds, ..restart(one) });
+        let of_memory = limit.map(|limit| Fit::of_memory(storm.memory, limit.bytes as f64));
+        finding.detail(answer(of_times.max(of_memory.unwrap_or(Fit::Yes))));
+        if let Some(seats) = seats(snapshot).filter(|seats| *seats > RULES.default_seats) {
+            finding.detail(format!(
+                "The API server has {seats} seats instead of {}, so it runs more LISTs at a time.",
+                RULES.default_seats
+            ));
+        }
         finding.detail("A change of the CRD has the same effect.").detail(UNSEEN);
         if is_slow {
             finding.detail(format!(

@@ -9,8 +9,9 @@ use super::cluster::Cluster;
 use super::kinds::qualified;
 use crate::seen::{Seen, Unseen};
 
-const PREFIXES: [&[u8]; 7] = [
+const PREFIXES: [&[u8]; 8] = [
     b"apiserver_admission_webhook_",
+    b"apiserver_flowcontrol_nominal_limit_seats",
     b"apiserver_longrunning_requests",
     b"apiserver_resource_",
     b"apiserver_storage_size",
@@ -28,6 +29,8 @@ pub struct Metrics {
     pub sizes: BTreeMap<String, u64>,
     /// The API server's memory (RSS).
     pub resident: Option<u64>,
+    /// The sum of the seats of its priority levels.
+    pub seats: Option<u64>,
     /// The resources whose watch cache is filled.
     pub cached: BTreeSet<String>,
     /// By resource.
@@ -118,6 +121,7 @@ impl Metrics {
             "apiserver_resource_objects" => self.counts.extend([(resource(), value)]),
             "apiserver_resource_size_estimate_bytes" => self.sizes.extend([(resource(), value)]),
             "process_resident_memory_bytes" => self.resident = Some(value),
+            "apiserver_flowcontrol_nominal_limit_seats" => *self.seats.get_or_insert(0) += value,
             "apiserver_watch_cache_initializations_total" if value > 0 => {
                 self.cached.extend([resource()]);
             }

@@ -58,6 +58,7 @@ impl Servers {
         for server in &self.0 {
             later.file_bytes = later.file_bytes.max(server.file_bytes);
             later.resident = later.resident.max(server.resident);
+            later.seats = later.seats.max(server.seats);
             for (known, more) in
                 [(&mut later.counts, &server.counts), (&mut later.sizes, &server.sizes)]
             {

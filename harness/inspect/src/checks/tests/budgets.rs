@@ -1,4 +1,4 @@
-//! Properties of the checks that apply the rules of the budgets. `your_case/properties.rs` of the reports has those of the calculator.
+//! Properties of the checks that apply the rules of the budgets. `calculator/properties.rs` of the reports has those of the calculator.
 
 use kab_test_needs::needs;
 use kab_verdict::cost::{CostModel, RULES, Shape, Workload};
@@ -8,6 +8,10 @@ use super::*;
 use crate::inspection::CheckStatus;
 use crate::read::memory::Limit;
 use crate::read::metrics::Watches;
+
+#[path = "../../../../verdict/tests/support/cases.rs"]
+#[allow(dead_code, unreachable_pub)]
+mod cases;
 
 const MIB: u64 = 1 << 20;
 
@@ -92,6 +96,39 @@ fn size_after(words: &str, text: &str) -> String {
     rest.split([' ', ',']).take(2).collect::<Vec<_>>().join(" ").trim_end_matches('.').to_owned()
 }
 
+/// The calculator and the claims of `suite:your-crd` are held to the same table.
+#[test]
+fn each_shared_case_gets_its_answer() {
+    for case in cases::all() {
+        let mut snapshot = Load {
+            kinds: 1,
+            objects: case.objects,
+            records: case.records,
+            watches: case.watchers,
+            writes: case.writes,
+            versions: 1,
+            memory: case.gigabytes * 1_000_000_000,
+            quota: 8192 * MIB,
+        }
+        .snapshot();
+        // The levels round their seats up.
+        snapshot.metrics.as_mut().unwrap().seats = Some(case.seats.unwrap_or(600) + 4);
+        if case.priority_level {
+            let design = include_str!("../../../../../scenarios/design/priority.yaml");
+            let documents = Vec::from_iter(design.split("---\n"));
+            snapshot.priority_levels = Ok(vec![parse(documents[0])]);
+            snapshot.flow_schemas = Ok(vec![parse(documents[1])]);
+        }
+        let found = finding(&snapshot, "api-server-memory").or(finding(&snapshot, "watch-storm"));
+        let details = found.map(|found| found.details.concat());
+        let expected = format!("calculator: {}.", case.answer);
+        match details {
+            Some(details) => assert!(details.contains(&expected), "{case:?}: {details}"),
+            None => assert_eq!(case.answer, "Yes", "{case:?}"),
+        }
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(50))]
 
@@ -132,7 +169,6 @@ proptest! {
         prop_assert_eq!(size_after("the API server needs about ", &remedy), size_after("the server then needs about ", &notes));
     }
 
-    /// The calculator's test compares its answers with the same conditions.
     #[test]
     fn a_check_passes_exactly_if_the_rules_find_no_risk(load in loads(1.5)) {
         let Shape { bytes, fields, structure } = Shape::of(&load.object());

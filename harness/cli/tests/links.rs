@@ -24,6 +24,7 @@ fn anchor(heading: &str) -> String {
 
 fn resolves(page: &Path, target: &str) -> bool {
     let (file, fragment) = target.split_once('#').unwrap_or((target, ""));
+    let file = file.split_once('?').map_or(file, |(file, _query)| file);
     let file = if file.is_empty() { page.to_owned() } else { page.with_file_name(file) };
     let names_heading =
         !fragment.is_empty() && file.extension().is_some_and(|ending| ending == "md");

@@ -25,9 +25,9 @@ mod versions;
 mod slow {
     mod arms;
     pub mod browser;
+    mod calculator;
     mod costs;
     pub mod frozen;
     mod hostile;
     pub mod suite;
-    mod your_case;
 }

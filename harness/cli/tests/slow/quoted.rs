@@ -124,6 +124,14 @@ fn each_result_in_words_is_still_the_published_one() {
 }
 
 #[test]
+fn the_article_quotes_the_lead_with_delivery_of_the_benchmark() {
+    let benchmark = read("reports/benchmark.md");
+    let row = benchmark.lines().find(|line| line.starts_with("| creates per second |")).unwrap();
+    let lead = row.rsplit(" | ").next().unwrap().split(' ').next().unwrap();
+    assert!(read("reports/published/README.md").contains(&format!("falls to {lead} times")));
+}
+
+#[test]
 fn the_answer_quotes_the_published_rate_of_creates() {
     let report = read("reports/published/write-throughput/report.md");
     let (_, headline) = report.split_once("(a problem only below 100/s): **").unwrap();
@@ -182,7 +190,7 @@ fn the_calculator_allows_the_published_load_and_prints_what_its_runs_measured() 
         format!("up to {:.0} s", predicted.restart.seconds),
         format!(" {:.0} s", measured(&restart, "write.watched.recovery.took")),
     ];
-    for file in ["harness/report/templates/budgets.js", "reports/budgets.md"] {
+    for file in ["harness/report/templates/calculator/review.js", "reports/budgets.md"] {
         assert!(
             figures.iter().all(|figure| read(file).contains(figure)),
             "{file} must say {figures:?}"

@@ -1,6 +1,7 @@
 //! Installs the chart with Helm and the commands of the manual, for a namespaced and a cluster-scoped kind in two groups.
 
 mod advice;
+mod calculator;
 mod defaults;
 mod fields;
 mod rendered;

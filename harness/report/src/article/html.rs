@@ -1,4 +1,4 @@
-//! Renders the article as `index.html`, with its charts, styles and the calculator inline.
+//! Renders the article as `index.html`, with its charts and styles inline.
 
 use askama::Template;
 use pulldown_cmark::{Event, Options, Parser, Tag};
@@ -14,18 +14,16 @@ const OLD_ANCHORS: &str = include_str!("../../templates/article.js");
 struct ArticlePage<'a> {
     matrix: &'a Matrix,
     sections: &'a [Section<'a>],
-    results: String,
     style: &'static str,
     script: String,
     hash: String,
 }
 
 pub(super) fn html(article: &Article<'_>) -> Result<String, ReportError> {
-    let script = format!("{OLD_ANCHORS}{}", calculator::script());
+    let script = format!("{}{OLD_ANCHORS}", calculator::SAVED_LINKS);
     let page = ArticlePage {
         matrix: article.matrix,
         sections: &article.sections,
-        results: calculator::results(article.matrix),
         style: concat!(
             include_str!("../../templates/style.css"),
             include_str!("../../templates/matrix.css"),

@@ -8,9 +8,6 @@ use crate::output::markdown::picture;
 use crate::page::PICTURE_FILE;
 use crate::plot;
 
-const NO_CALCULATOR: &str = "GitHub cannot run the calculator. Download [index.html](index.html), or clone the repository, and open \
-    that file in a browser. It works offline.";
-
 pub(super) fn files(article: &Article<'_>) -> Vec<(&'static str, String)> {
     let mut files = vec![("README.md", render(|out| write(out, article)))];
     for block in article.sections.iter().flat_map(|section| &section.blocks) {
@@ -33,10 +30,7 @@ fn write(out: &mut String, article: &Article<'_>) -> std::fmt::Result {
         }
         for block in &section.blocks {
             match block {
-                // GitHub derives an anchor from its heading.
-                Block::Text(text) => {
-                    writeln!(out, "\n{}", text.replace("](#case)", "](#your-case)"))?;
-                }
+                Block::Text(text) => writeln!(out, "\n{text}")?,
                 Block::Answer(answer) => {
                     let paragraphs: Vec<_> = answer.reason.lines().map(escape).collect();
                     writeln!(out, "\n**{}** {}", escape(&answer.verdict), paragraphs.join("\n\n"))?;
@@ -48,7 +42,6 @@ fn write(out: &mut String, article: &Article<'_>) -> std::fmt::Result {
                     writeln!(out, "\n![{}]({name})", escape(&figure.title))?;
                 }
                 Block::Contents => contents(out, article)?,
-                Block::Calculator => writeln!(out, "\n{NO_CALCULATOR}")?,
             }
         }
     }

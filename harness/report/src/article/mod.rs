@@ -45,7 +45,6 @@ enum Block<'a> {
     /// With the name of its SVG file.
     Chart(&'static str, Box<Figure>),
     Contents,
-    Calculator,
 }
 
 impl Section<'_> {
@@ -162,7 +161,6 @@ fn block<'a>(
             });
             Block::Text(items.collect::<Vec<_>>().join("\n"))
         }
-        Content::Show(Generated::Calculator) => Block::Calculator,
     })
 }
 
@@ -170,17 +168,19 @@ fn picture_of<'a>(matrix: &'a Matrix, run: &str) -> Option<&'a Picture> {
     matrix.rows().find(|row| row.name == run)?.picture.as_ref()
 }
 
+/// Returns true if the folder two levels above `folder` has the page of `link`.
+pub(crate) fn is_in_repository(folder: &Path, link: &str) -> bool {
+    let folder = std::path::absolute(folder).unwrap_or_default();
+    let page = link.split_once('#').map_or(link, |(page, _)| page);
+    folder.ancestors().nth(2).is_some_and(|root| root.join(page).exists())
+}
+
 /// Keeps only the text of a link to kab's manual, unless `folder` is in kab's repository.
 fn without_dead_links(markdown: &str, folder: &Path) -> String {
-    let folder = std::path::absolute(folder).unwrap_or_default();
-    let exists = |link: &str| {
-        let page = link.split_once('#').map_or(link, |(page, _)| page);
-        folder.ancestors().nth(2).is_some_and(|root| root.join(page).exists())
-    };
     let mut text = markdown.to_owned();
     for (event, range) in Parser::new(markdown).into_offset_iter() {
         if let Event::Start(Tag::Link { dest_url, .. }) = event
-            && dest_url.strip_prefix("../../").is_some_and(|page| !exists(page))
+            && dest_url.strip_prefix("../../").is_some_and(|page| !is_in_repository(folder, page))
             && let link = &markdown[range]
             && let Some((label, _)) = link[1..].split_once("](")
         {

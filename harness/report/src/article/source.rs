@@ -92,5 +92,4 @@ pub(super) enum Generated {
     Answer,
     Contents,
     UnmetNeeds,
-    Calculator,
 }

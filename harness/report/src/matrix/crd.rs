@@ -1,20 +1,13 @@
 //! What the front page adds for a suite that describes one CRD: its remedy, and the calculator with the user's numbers.
-//!
-//! The calculator is a page of its own, because an installed kab has no published pages beside its reports.
 
-use askama::Template;
 use kab_evidence::suite::TestedCrd;
 use kab_verdict::cost::{Shape, Structure};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
-use super::html::script_hash;
 use super::{Matrix, calculator};
-use crate::ReportError;
 
 pub const NO_SAMPLE: &str = "kab had no sample, and generated objects are smaller than real ones, so \
     these results can be too good. Copy a real object with `kab init CRD --sample FILE`, and give that scenario to `--crd`.";
-
-pub(super) const CALCULATOR_FILE: &str = "calculator.html";
 
 /// Each parameter, and its field in the calculator.
 const FIELDS: [(&str, &str); 5] = [
@@ -24,21 +17,6 @@ const FIELDS: [(&str, &str); 5] = [
     ("memory", "memory"),
     ("quota", "quota"),
 ];
-
-#[derive(Template)]
-#[template(path = "calculator.html")]
-struct CalculatorPage<'a> {
-    matrix: &'a Matrix,
-    results: String,
-    script: String,
-    hash: String,
-}
-
-pub(super) fn calculator_page(matrix: &Matrix) -> Result<String, ReportError> {
-    let script = calculator::script();
-    let results = calculator::results(matrix);
-    Ok(CalculatorPage { matrix, results, hash: script_hash(&script), script }.render()?)
-}
 
 impl Matrix {
     /// Has the size of an object only after a run has measured it.
@@ -58,7 +36,7 @@ impl Matrix {
         let pairs = values.iter().map(|(name, value)| {
             format!("{name}={}", utf8_percent_encode(value, NON_ALPHANUMERIC))
         });
-        format!("{CALCULATOR_FILE}?{}#case", Vec::from_iter(pairs).join("&"))
+        format!("{}?{}", calculator::FILE, Vec::from_iter(pairs).join("&"))
     }
 }
 

@@ -14,7 +14,7 @@ use crate::{ReportError, costs};
 
 const FILTERS: &str = include_str!("../../templates/matrix.js");
 
-pub(super) const STYLE: &str =
+const STYLE: &str =
     concat!(include_str!("../../templates/style.css"), include_str!("../../templates/matrix.css"));
 
 #[derive(Template)]
@@ -23,7 +23,6 @@ struct FrontPage<'a> {
     matrix: &'a Matrix,
     answer: Answer,
     costs: Vec<Table>,
-    results: String,
     systems: Prose,
     style: &'static str,
     script: String,
@@ -40,13 +39,12 @@ impl FrontPage<'_> {
 pub(super) fn html(matrix: &Matrix) -> Result<String, ReportError> {
     let script = match matrix.needs.is_empty() || matrix.has_article {
         true => FILTERS.to_owned(),
-        false => format!("{FILTERS}{}", calculator::script()),
+        false => format!("{}{FILTERS}", calculator::SAVED_LINKS),
     };
     let page = FrontPage {
         matrix,
         answer: matrix.answer(),
         costs: matrix.costs.iter().flat_map(costs::tables).collect(),
-        results: calculator::results(matrix),
         systems: prose(&labels::systems(matrix.systems.iter().map(String::as_str))),
         style: STYLE,
         hash: script_hash(&script),

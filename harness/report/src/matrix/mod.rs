@@ -91,7 +91,7 @@ pub struct Matrix {
     /// Whether the risk register is beside the page.
     #[serde(skip)]
     has_register: bool,
-    /// Whether an article takes the place of the front page, and has the calculator.
+    /// Whether an article takes the place of the front page.
     #[serde(skip)]
     has_article: bool,
     /// The link to the published results, if they are beside this suite.
@@ -141,8 +141,8 @@ pub fn render_matrix(
     write_file("matrix.md", &markdown::markdown(&matrix))?;
     write_file("method.md", &markdown::method(&matrix))?;
     write_file("junit.xml", &junit::junit(&matrix, &record.alarms)?)?;
-    if matrix.crd.is_some() {
-        write_file(crd::CALCULATOR_FILE, &crd::calculator_page(&matrix)?)?;
+    if matrix.has_calculator() {
+        write_file(calculator::FILE, &calculator::page(&matrix, folder.path())?)?;
     }
     Ok(RenderedMatrix { html: write_file("index.html", &html::html(&matrix)?)?, matrix })
 }
@@ -259,8 +259,8 @@ impl Matrix {
         if self.has_register {
             files.push((register::FILE, register::html(&self.answer(), &self.reported_runs())?));
         }
-        if self.crd.is_some() {
-            files.push((crd::CALCULATOR_FILE, crd::calculator_page(self)?));
+        if self.has_calculator() {
+            files.push((calculator::FILE, calculator::page(self, to)?));
         }
         files.extend(readme::files(self));
         if self.has_article {

@@ -5,7 +5,7 @@ use kab_verdict::tone::Tone;
 use super::{Matrix, Row};
 
 /// Where the published results are, from the default folder of a suite.
-pub(super) const PUBLISHED_PAGE: &str = "../published/index.html";
+pub(super) const PUBLISHED_PAGE: &str = "../published/calculator.html";
 
 /// With more pictures, the page is no overview.
 const MAX_FAMILIES: usize = 6;

@@ -178,10 +178,12 @@ pub(super) struct Need {
     pub notes: Vec<Note>,
 }
 
-/// What the form "Your case" says about a need whose remedy has worked.
+/// What the calculator says about a need whose remedy has worked.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Advice {
+    /// What can happen without the remedy.
+    risk: String,
     /// The remedy, within a sentence.
     remedy: String,
     /// The risk that keeps the need open. A case that fits the budgets gets a "Yes" that names it.
@@ -230,7 +232,7 @@ pub(super) struct Note {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Concerns {
-    /// Optional: readers select it in the form "Your case".
+    /// Optional: readers select it in the calculator.
     #[default]
     Some,
     /// If it is not met, the overall answer is "No".

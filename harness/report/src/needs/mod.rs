@@ -62,7 +62,7 @@ impl Support {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct NeedResult {
-    /// Its name in the URL of "Your case".
+    /// Its name in the URL of the calculator.
     pub id: &'static str,
     /// The heading of the row.
     pub need: &'static str,
@@ -86,7 +86,7 @@ pub struct NeedResult {
     pub result: String,
     /// The measured result of custom resources, with all its limits.
     pub sentence: String,
-    /// For the form "Your case", if the need was met.
+    /// For the calculator, if the need was met.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub advice: Option<&'static Advice>,
     /// The result of PostgreSQL and NATS.
@@ -104,7 +104,7 @@ impl NeedResult {
         self.support == Support::No && self.baseline != Support::No
     }
 
-    /// Returns true if readers select this need themselves, in the page's form "Your case".
+    /// Returns true if readers select this need themselves, in the calculator.
     pub(crate) fn is_optional(&self) -> bool {
         self.concerns == Concerns::Some
     }

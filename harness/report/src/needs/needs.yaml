@@ -30,8 +30,8 @@ answers:
   # Only if each need that concerns all applications is met.
   suited: >-
     In kab's published tests, custom resources held tens of thousands of small objects on an API server with 4 GB, and a few hundred thousand with 16 GB.
-    The limit is the recovery from a crash, when all clients that watch the objects load them again: the API server then runs out of memory, or their requests time out.
-    On two CPU cores, it accepted 400 creates per second for a few seconds; in a test of 15 minutes, it kept up with 50 writes per second and 30 watchers.
+    The limit is the recovery from a crash, because all clients that watch the objects then load them again.
+    On two CPU cores, the API server accepted 400 creates per second for a few seconds; in a test of 15 minutes, it kept up with 50 writes per second and 30 watchers.
 
 backends:
   systems: [naive, hardened, conventional]
@@ -211,6 +211,7 @@ needs:
     harm: critical
     run: etcd-quota-brownout
     advice:
+      risk: Your application harms the other workloads of the cluster
       remedy: a ResourceQuota, size limits, and a webhook with a budget for writes
       remains: >-
         Without a budget in a webhook, a client that updates in a loop can fill etcd, which stops all writes of the cluster. If you
@@ -256,7 +257,7 @@ needs:
     concerns: all
     harm: critical
     run: cascade-delete
-    advice: { remedy: admission policies against mass deletion }
+    advice: { risk: One request deletes all objects, remedy: admission policies against mass deletion }
     plain: { cell: bare, metIf: { all-objects-are-deleted: refuted } }
     yes: Deleting the CRD deleted {plain} of {plain:before.count} objects.
     no: Even with an admission policy, deleting the CRD deleted {remedy} of {remedy:before.count} objects.
@@ -476,15 +477,15 @@ needs:
     concerns: all
     harm: major
     run: schema-evolution-loss
-    advice: { remedy: a policy against removing fields from the CRD }
+    advice: { risk: A change of the CRD deletes a field, remedy: a policy against removing fields from the CRD }
     plain: { cell: bare, metIf: { an-unrelated-write-deletes-the-field: refuted } }
     yes: While the CRD lacked a field, {plain} of 40 objects lost its data.
     no: Even with an admission policy, {remedy} of 40 objects lost the data of a removed field.
     remedy:
       test: { cell: bare-with_remedy=forbid-field-removal, metIf: { an-unrelated-write-deletes-the-field: refuted } }
       with: With an admission policy against removing fields
-      brief: "Removing a field from the CRD lost data in {plain} of 40 objects. With an admission policy, {remedy} lost any. It does not check new versions."
-      says: While the CRD lacked a field, {plain} of 40 objects lost its data; with the policy, {remedy}. It does not check a new version that lacks a field.
+      brief: "Removing a field from the CRD lost data in {plain} of 40 objects. With an admission policy, {remedy} lost any. It does not check conversions."
+      says: While the CRD lacked a field, {plain} of 40 objects lost its data; with the policy, {remedy}. It does not check stricter rules, defaults or conversion webhooks.
     baseline:
       test: { cell: conventional, metIf: { dropping-the-column-deletes-it: refuted } }
       yes: "{baseline} of 40 rows lost data"
@@ -525,7 +526,7 @@ needs:
     concerns: all
     harm: critical
     run: cluster-loss
-    advice: { remedy: "exports outside the cluster, with a restore that you have practised" }
+    advice: { risk: The data die with the cluster, remedy: "exports outside the cluster, with a restore that you have practised" }
     plain: { cell: bare, metIf: { exported-data-are-lost: refuted } }
     yes: A restore with kubectl lost {plain} objects.
     no: Even a careful restore into a new cluster lost objects or statuses.
@@ -640,7 +641,9 @@ needs:
     concerns: all
     harm: critical
     run: consistency
-    advice: { remedy: finalizers that are set when an object is created }
+    advice:
+      risk: A DELETE ignores a finalizer that is added at the same moment
+      remedy: finalizers that are set when an object is created, if a cleanup must never be skipped
     plain: { cell: hardened, metIf: { history-is-violated: refuted } }
     yes: >-
       On etcd, {plain} violations in {plain:record.ops.checked} responses under {plain:record.faults.effective} faults,
@@ -757,7 +760,7 @@ background:
       etcd advises 8 GiB at most, but it can be slow long before. In kab's published `suite:thresholds`, one compaction
       stalled requests for seconds with 0.8 GB of 50 kB objects, while 1 GB of 1 kB objects passed. With both sizes, etcd
       passed with a file of 0.5 GB. That depends on the disk, and varies between runs.
-      That is no safe amount of data, because the API server's memory, or its recovery after a restart, usually sets a much lower limit; “Your case” checks all three.
+      That is no safe amount of data, because the API server's memory, or its recovery after a restart, usually sets a much lower limit; the calculator checks all three.
   - title: Point-in-time recovery (not tested)
     text: >-
       An export brings back only the state at its own time. PostgreSQL can also recover to any later moment, which kab has not

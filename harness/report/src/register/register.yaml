@@ -110,7 +110,7 @@ risks:
     from: You remove a field from the CRD, or roll a release back.
     warning: "`kab inspect --against`, before you apply the change."
     remedy: An admission policy that rejects the removal of a field.
-    remains: The policy does not check lists, maps or deeply nested fields.
+    remains: The policy does not check stricter rules, defaults, or what a conversion webhook does.
     runs: [schema-evolution-loss, apply-after-version-removal]
 
   - risk: Concurrent writers lose updates, or store duplicates

@@ -97,6 +97,7 @@ fn pages_fit_a_phone_and_load_no_external_resources() {
         FRONT_PAGE,
         &FRONT_PAGE.replace("index.html", "results.html"),
         &FRONT_PAGE.replace("index.html", "risks.html"),
+        &FRONT_PAGE.replace("index.html", "calculator.html"),
     ] {
         let page = dir.path().join(name);
         let (result, console) = inspect(&chromium, &page);
@@ -104,7 +105,7 @@ fn pages_fit_a_phone_and_load_no_external_resources() {
         assert!(result.width <= 390 && result.wide.is_empty(), "{name}: {result:#?}");
         assert_eq!(result.lost, Vec::<String>::new(), "{name}");
         for link in &result.links {
-            let target = page.parent().unwrap().join(link.split('#').next().unwrap());
+            let target = page.parent().unwrap().join(link.split(['#', '?']).next().unwrap());
             assert!(target.is_file(), "{name} leads to {link}");
         }
     }
@@ -121,19 +122,20 @@ fn the_anchors_of_the_tables_lead_from_the_article_to_their_page() {
     assert_eq!(targets, ["index.html case", "results.html needs", "results.html watch-storm"]);
 }
 
+pub(crate) fn printed_pages(url: &str) -> usize {
+    let dir = visible_folder();
+    let pdf = dir.path().join("page.pdf");
+    let mut command = headless(&chromium(), dir.path());
+    command.arg("--no-pdf-header-footer").arg(format!("--print-to-pdf={}", pdf.display()));
+    command.arg(url).output().unwrap();
+    String::from_utf8_lossy(&std::fs::read(pdf).unwrap()).matches("/Type /Page\n").count()
+}
+
 #[needs(chromium)]
 #[test]
 fn the_register_prints_on_three_pages() {
-    let dir = visible_folder();
-    let pdf = dir.path().join("risks.pdf");
-    let mut command = headless(&chromium(), dir.path());
-    command.arg("--no-pdf-header-footer").arg(format!("--print-to-pdf={}", pdf.display()));
-    command
-        .arg(format!("file://{}", FRONT_PAGE.replace("index.html", "risks.html")))
-        .output()
-        .unwrap();
-    let pdf = String::from_utf8_lossy(&std::fs::read(pdf).unwrap()).into_owned();
-    assert_eq!(pdf.matches("/Type /Page\n").count(), 3);
+    let url = format!("file://{}", FRONT_PAGE.replace("index.html", "risks.html"));
+    assert_eq!(printed_pages(&url), 3);
 }
 
 #[needs(chromium)]

@@ -66,7 +66,7 @@ impl Ending<'_> {
         if matrix.crd.is_none()
             && let Some(page) = matrix.published.and(folder.path().parent())
         {
-            anstream::eprintln!("your case: {}#case", page.join("published/index.html").display());
+            anstream::eprintln!("your case: {}", page.join("published/calculator.html").display());
         }
         if let Some(reviewed) = reviewed {
             anstream::eprintln!("\n{}", reviewed.message);

@@ -49,12 +49,18 @@ function shapeOf(object) {
   return { bytes: size(json) + 5 * escaped, fields, structure };
 }
 
-// The cheapest and the most expensive usual nesting of an object of which only size and fields are known.
-function extremes(bytes, fields) {
-  const MIN_NAMED_MAP_BYTES = 12;
-  return [0, Math.min(fields, bytes / MIN_NAMED_MAP_BYTES)].map((namedMaps) => {
-    const managedKeys = 2 + 2 * namedMaps;
-    return { bytes, fields, structure: { maps: 4 + 2 * namedMaps, managedKeys, managedBytes: managedKeys * 18 } };
+// The shapes at the 10th percentile, the median and the 90th percentile of real objects with this size.
+function realShapes(bytes) {
+  const MANAGED_KEY_BYTES = 19;
+  const interpolate = (count) => {
+    const index = NESTINGS.findIndex((row) => row.bytes >= bytes);
+    const above = NESTINGS.at(index), below = NESTINGS[index - 1];
+    if (!below) return count(above) * bytes / above.bytes;
+    return count(below) + (bytes - below.bytes) / (above.bytes - below.bytes) * (count(above) - count(below));
+  };
+  return [(row) => row.light, () => 1, (row) => row.heavy].map((factor) => {
+    const [fields, maps, managedKeys] = ['fields', 'maps', 'managedKeys'].map((name) => interpolate((row) => factor(row) * row[name]));
+    return { bytes, fields, structure: { maps, managedKeys, managedBytes: managedKeys * MANAGED_KEY_BYTES } };
   });
 }
 
@@ -62,24 +68,31 @@ const GZIP_CPU = 20e-9;
 
 const idleCores = (cores, busy) => cores - Math.min(busy, RULES.testedCores * cores / RULES.machineCores);
 
-function restartOf(workload, { heap, listed, loaded, busyCores }) {
-  const MAX_LISTS = 50, MAX_UNCOUNTED_LISTS = 400, MAX_QUEUED_LISTS = 4, COPIES_PER_LIST = 2, STREAMED_COPIES = 0.6, COPIES_PER_STREAM = 0.025;
+const XEON = { objects: 1, sending: 1 }, EPYC = { objects: 0.65, sending: 0.3 };
+
+function restartOf(workload, basis) {
+  const { seconds, listSeconds } = restartOn(EPYC, workload, basis);
+  return { ...restartOn(XEON, workload, basis), faster: { seconds, listSeconds } };
+}
+
+function restartOn(machine, workload, { heap, listed, loaded, busyCores }) {
+  const MAX_LISTS = 50, MAX_UNCOUNTED_LISTS = 400, SHARES = 246, COPIES_PER_LIST = 2, STREAMED_COPIES = 0.6, COPIES_PER_STREAM = 0.025;
   const START_SECONDS = 3, LOAD_CPU = 180e-6, LISTS_PER_LOAD = 2, STREAM_CPU_PER_OBJECT = 150e-6, STREAM_CPU_PER_BYTE = 70e-9, SKIP_CPU = 0.5e-6;
-  const { objects, bytes, subscribers, streamed, queued, selected: share = 1, versions: caches = 1, cores = RULES.machineCores } = workload;
+  const { objects, bytes, subscribers, streamed, queued, selected: share = 1, versions: caches = 1, cores = RULES.machineCores, seats = RULES.defaultSeats } = workload;
   const wholeWatchers = subscribers * share;
   const gradually = (watchers, limit) => watchers * limit / (watchers + limit);
   const wholeLists = (limit) => {
-    const unqueued = share * gradually(subscribers, limit);
-    return queued ? Math.min(unqueued, gradually(Math.min(wholeWatchers, MAX_QUEUED_LISTS), MAX_LISTS)) : unqueued;
+    const unqueued = share * gradually(subscribers, limit * seats / RULES.defaultSeats);
+    return queued ? Math.min(unqueued, gradually(Math.min(wholeWatchers, Math.ceil(seats / SHARES) + 1), MAX_LISTS)) : unqueued;
   };
   const memoryOf = (whole) => {
     const copies = COPIES_PER_LIST * whole * objects * (heap - bytes), streams = queued ? whole : wholeWatchers;
     return streamed ? Math.min(copies, (STREAMED_COPIES + COPIES_PER_STREAM * streams) * objects * heap) : copies;
   };
   const running = wholeLists(Math.min(MAX_LISTS / share, MAX_UNCOUNTED_LISTS)), lists = memoryOf(running);
-  const loadCpu = caches * objects * (LOAD_CPU + LISTS_PER_LOAD * listed);
+  const loadCpu = caches * objects * machine.objects * (LOAD_CPU + LISTS_PER_LOAD * listed);
   const loadSeconds = START_SECONDS + loadCpu / idleCores(Math.min(cores, RULES.machineCores), busyCores);
-  const perObject = listed + (streamed ? STREAM_CPU_PER_OBJECT + STREAM_CPU_PER_BYTE * bytes : GZIP_CPU * bytes);
+  const perObject = machine.objects * listed + machine.sending * (streamed ? STREAM_CPU_PER_OBJECT + STREAM_CPU_PER_BYTE * bytes : GZIP_CPU * bytes);
   const oneList = objects * (share * perObject + (1 - share) * SKIP_CPU);
   const atOnce = Math.max(running / share, 1), listCores = Math.min(idleCores(cores, busyCores), atOnce);
   return {

@@ -1,40 +1,33 @@
 //! Holds the published calculator and its model to the published runs of `budgets` at large sizes.
 
-use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
-
-use kab_evidence::results::{Answer, SeedResults};
+use kab_evidence::results::SeedResults;
 use kab_report::publish::RunData;
 use kab_scenario::suite::list_suite;
 use kab_test_needs::needs;
 use kab_verdict::Evaluation;
-use kab_verdict::cost::{CostModel, Shape, Workload};
+use kab_verdict::cost::{CostModel, Restart, Shape, Workload};
 use kab_verdict::number::Number;
 use serde_json::{Value, json};
 
-use super::answers_of;
+use super::{NO, PROBABLY, YES, published_answers, root};
 
-/// Each suite, and by how much a predicted time may exceed a measured one. The model's times are those of the slower machine.
-const SUITES: [(&str, f64); 2] = [("sizes", 1.5), ("size-limits", 2.5)];
-
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
-}
+/// Each suite, and whether it ran on the faster machine.
+const SUITES: [(&str, bool); 2] = [("sizes", false), ("size-limits", true)];
 
 struct Run {
     name: String,
-    max_time_ratio: f64,
+    is_on_faster_machine: bool,
     evaluation: Evaluation,
 }
 
 fn published_runs() -> Vec<Run> {
     let mut runs = Vec::new();
-    for (suite, max_time_ratio) in SUITES {
+    for (suite, is_on_faster_machine) in SUITES {
         for member in list_suite(suite).unwrap() {
             let folder = root().join("reports").join(suite).join(&member.name);
             let data = RunData::read_published(&folder).unwrap().expect(&member.name);
             let evaluation = data.evaluated_by(|stored| stored.evaluation);
-            runs.push(Run { name: member.name, max_time_ratio, evaluation });
+            runs.push(Run { name: member.name, is_on_faster_machine, evaluation });
         }
     }
     runs
@@ -89,74 +82,35 @@ fn no_size_that_failed_gets_a_yes_and_none_that_recovered_a_no() {
     let inputs = Vec::from_iter(runs.iter().map(|run| {
         input_for(&run.workload(), &format!("{} B", run.measured("server.memory.limit")))
     }));
-    let (answers, _) = answers_of(&root().join("reports/published/index.html"), &inputs);
+    let answers = published_answers(&inputs);
     for (run, answer) in runs.iter().zip(&answers) {
-        let wrong = if run.has_recovered() { ["No,", "No:"] } else { ["Yes", "Yes"] };
-        let is_wrong = wrong.iter().any(|start| answer.verdict.starts_with(start));
-        assert!(!is_wrong, "{}: {}", run.name, answer.text);
+        let wrong = if run.has_recovered() { &[NO][..] } else { &[YES, PROBABLY] };
+        assert!(!wrong.contains(&answer.verdict.as_str()), "{}: {}", run.name, answer.text);
     }
     assert!(runs.iter().any(|run| !run.has_recovered()));
-    assert!(answers.iter().any(|answer| answer.verdict.starts_with("Yes")));
+    assert!(answers.iter().any(|answer| answer.verdict == YES));
 }
 
+/// `kab inspect` and the claims of `suite:your-crd` are held to the same table.
 #[needs(chromium)]
 #[test]
-fn the_claims_of_the_suite_get_the_answers_of_the_calculator() {
-    let model = CostModel::published();
-    let mut cases = Vec::new();
-    for sample in model.objects.samples.iter().filter(|sample| sample.name.contains("order")) {
-        let Shape { bytes, fields, structure } = sample.shape;
-        for objects in [1e3, 4e3, 9e3, 2e4, 4e4, 9e4] {
-            for (subscribers, priority_level, streamed) in [
-                (0.0, false, false),
-                (10.0, false, false),
-                (10.0, true, false),
-                (10.0, false, true),
-                (80.0, true, false),
-                (80.0, false, true),
-            ] {
-                let shape =
-                    Workload { bytes, fields, structure: Some(structure), ..Workload::default() };
-                let workload = Workload {
-                    objects,
-                    writes: 5.0,
-                    subscribers,
-                    priority_level,
-                    streamed,
-                    ..shape
-                };
-                cases.extend([2_000_000_000, 16_000_000_000].map(|limit: u64| (workload, limit)));
-            }
-        }
+fn each_shared_case_gets_its_answer() {
+    let cases = crate::support::cases::all();
+    let inputs = cases.iter().map(|case| {
+        json!({
+            "objects": case.objects, "sample": case.object().to_string(), "writes": case.writes, "subscribers": case.watchers,
+            "memory": case.gigabytes, "queued": case.priority_level, "seats": case.seats.unwrap_or(600), "quota": 8,
+        })
+    });
+    for (case, answer) in cases.iter().zip(published_answers(&Vec::from_iter(inputs))) {
+        assert_eq!(answer.verdict, case.answer, "{case:?}: {}", answer.text);
     }
-    let inputs = cases.iter().map(|(workload, limit)| input_for(workload, &format!("{limit} B")));
-    let page = root().join("reports/published/index.html");
-    let (answers, _) = answers_of(&page, &Vec::from_iter(inputs));
-    let mut seen = BTreeSet::new();
-    for ((workload, limit), answer) in cases.iter().zip(answers) {
-        let predicted = model.predicted_use(workload, Some(*limit));
-        for (index, own) in [(1, predicted.fits), (2, predicted.recovers)] {
-            // "!" is a "Yes" only with a remedy that this setup lacks.
-            let signs = match own.unwrap() {
-                Answer::Yes => "✓",
-                Answer::Unknown => "?!",
-                Answer::No => "✗",
-            };
-            let budget = &answer.budgets[index];
-            assert!(
-                budget.starts_with(|sign| signs.contains(sign)),
-                "{own:?}, {workload:?}: {budget}"
-            );
-            seen.insert((index, signs));
-        }
-    }
-    assert_eq!(seen.len(), 6, "{seen:?}");
 }
 
 /// The article's table is written by hand.
 #[needs(chromium)]
 #[test]
-fn the_table_of_the_answer_has_the_sizes_of_the_runs_and_of_the_calculator() {
+fn the_table_of_the_answer_has_the_sizes_of_the_calculator_which_a_larger_run_has_survived() {
     let rows = [
         ("Flat records of 0.3 kB", "one short text", "flat", 4),
         ("Flat records of 0.3 kB", "one short text", "flat", 16),
@@ -179,7 +133,7 @@ fn the_table_of_the_answer_has_the_sizes_of_the_runs_and_of_the_calculator() {
         };
         input_for(&workload, &memory.to_string())
     });
-    let (answers, _) = answers_of(&root().join("reports/published/index.html"), &inputs);
+    let answers = published_answers(&inputs);
     let runs = published_runs();
     let article = std::fs::read_to_string(root().join("reports/published/README.md")).unwrap();
     for ((title, _, member, memory), answer) in rows.iter().zip(answers) {
@@ -187,12 +141,21 @@ fn the_table_of_the_answer_has_the_sizes_of_the_runs_and_of_the_calculator() {
             runs.iter().find(|run| run.name == format!("{member}-{memory}gb{suffix}")).unwrap()
         });
         assert!(recovered.has_recovered() && failed.measured("server.memory.kills") > 0.0);
-        let [recovered, failed] =
-            [recovered, failed].map(|run| format!("{},000", run.workload().objects / 1000.0));
-        let planned = answer.would_fit.split_once("up to ").unwrap().1.split(' ').next().unwrap();
-        let row = format!("| {title} | {memory} GB | {recovered} | {failed} | **{planned}** |");
+        let planned = answer.plan.split_once("at most ").unwrap().1.split(' ').next().unwrap();
+        assert!(planned.replace(',', "").parse::<f64>().unwrap() < recovered.workload().objects);
+        let row = format!("| {title} | {memory} GB | **{planned}** |");
         assert!(article.contains(&row), "article.yaml must have {row}");
     }
+}
+
+#[needs(chromium)]
+#[test]
+fn the_example_of_the_article_gets_a_yes() {
+    let article = std::fs::read_to_string(root().join("reports/published/README.md")).unwrap();
+    let query = article.split_once("(calculator.html?").unwrap().1.split_once(')').unwrap().0;
+    let input = query.split('&').filter_map(|pair| pair.split_once('='));
+    let input = Value::from_iter(input.map(|(name, value)| (name, json!(value))));
+    assert_eq!(published_answers(&[input])[0].verdict, YES);
 }
 
 #[test]
@@ -209,8 +172,10 @@ fn the_memory_is_predicted_within_a_quarter_and_not_always_too_high_or_too_low()
         if run.has_recovered() {
             let ratio = predicted.restart.memory / run.measured("again.server.memory.peak");
             after_crash.push((run.name.clone(), ratio));
-            let time = predicted.restart.seconds / run.measured("again.watched.recovery.took");
-            assert!((1.0 / 1.5..run.max_time_ratio).contains(&time), "{}: {time}", run.name);
+            let Restart { seconds, faster, .. } = predicted.restart;
+            let seconds = if run.is_on_faster_machine { faster.seconds } else { seconds };
+            let time = seconds / run.measured("again.watched.recovery.took");
+            assert!((1.0 / 1.5..1.5).contains(&time), "{}: {time}", run.name);
         }
     }
     for ratios in [at_rest, after_crash] {
@@ -231,8 +196,8 @@ fn on_a_large_server_the_time_of_the_lists_decides() {
     let streamed = json!({ "objects": 200_000, "sample": record(430), "writes": 2, "subscribers": 3, "memory": 16, "streamed": true });
     let listed = |memory: u32| json!({ "objects": 400_000, "sample": record(134), "writes": 5, "subscribers": 3, "memory": memory, "queued": true });
     let inputs = [streamed, listed(16), listed(128)];
-    let (answers, _) = answers_of(&root().join("reports/published/index.html"), &inputs);
-    let are_yes = answers.iter().map(|answer| answer.verdict.starts_with("Yes"));
+    let answers = published_answers(&inputs);
+    let are_yes = answers.iter().map(|answer| answer.verdict == YES);
     assert!(are_yes.eq([true, false, false]), "{answers:#?}");
     assert!(answers[2].text.contains("because each LIST takes"), "{}", answers[2].text);
 }

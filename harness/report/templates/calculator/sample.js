@@ -1,4 +1,4 @@
-// Reads the objects that were pasted into "Your case".
+// Reads the objects that were pasted into the calculator.
 
 // These often come with the objects of an application, but say nothing about their size.
 const NO_SAMPLES = { CustomResourceDefinition: 'a CRD', Namespace: 'a Namespace', Status: 'an error message' };
@@ -11,10 +11,20 @@ function pastedDocuments(text) {
     if (Array.isArray(value)) return value.flatMap(itemsOf);
     // The event of a watch.
     if (value?.type && value.object?.kind && !value.kind) return [value.object];
-    const isList = Array.isArray(value?.items) && String(value.kind).endsWith('List');
-    return isList ? value.items.flatMap(itemsOf) : [value];
+    // Go writes an empty list as null.
+    const isList = String(value?.kind).endsWith('List') && !value.spec && Array.isArray(value.items ?? []);
+    return isList ? (value.items ?? []).flatMap(itemsOf) : [value];
   };
-  return jsyaml.loadAll(text, null, { schema: jsyaml.CORE_SCHEMA }).flatMap(itemsOf).filter((value) => value !== null);
+  const TEMPLATE = 'it is a template; run helm template first';
+  let documents;
+  try {
+    documents = jsyaml.loadAll(text, null, { schema: jsyaml.CORE_SCHEMA });
+  } catch (error) {
+    throw /\{\{-?\s*[.$\w]/.test(text) ? new Error(TEMPLATE) : error;
+  }
+  // YAML reads an unquoted {{ .Values.name }} as a map whose key is a map. A quoted one can be real data, as in an alert.
+  if (JSON.stringify(documents).includes('{"[object Object]":null}')) throw new Error(TEMPLATE);
+  return documents.flatMap(itemsOf).filter((value) => value !== null);
 }
 
 // Says what `value` is if it is no sample. Most error messages are valid YAML.

@@ -1,10 +1,10 @@
-//! Tests what the form makes of pasted objects.
+//! Tests what the calculator makes of pasted objects.
 
 use kab_test_needs::needs;
-use kab_verdict::cost::Shape;
+use kab_verdict::cost::{Shape, Structure};
 use serde_json::{Map, Value, json};
 
-use super::{answers, settings};
+use super::{NEEDS, NO, TIGHT, YES, answers, settings};
 
 fn object(kind: &str, name: &str, spec: Value) -> Value {
     json!({ "apiVersion": "a.example.com/v1", "kind": kind, "metadata": { "name": name }, "spec": spec })
@@ -67,7 +67,7 @@ fn the_largest_object_counts_and_is_named() {
         "{}",
         both.sample
     );
-    assert!(found.iter().all(|answer| answer.verdict.starts_with("No,")), "{found:#?}");
+    assert!(found.iter().all(|answer| answer.verdict == NO), "{found:#?}");
 }
 
 #[needs(chromium)]
@@ -87,13 +87,28 @@ fn a_crd_or_an_error_message_is_no_sample() {
         r#"{"kind":"Status","apiVersion":"v1","status":"Failure","code":404}"#,
         r#"{"error":{"code":401,"message":"expired"}}"#,
         "apiVersion: v1\nkind: List\nitems: []",
+        r#"{"apiVersion":"v1","kind":"List","items":null}"#,
+        "apiVersion: a.example.com/v1\nkind: CrateList\nmetadata: { resourceVersion: '7' }",
+        "apiVersion: a/v1\nkind: Crate\nmetadata:\n  name: {{ .Release.Name }}\nspec: { a: b }",
+        "{{- if .Values.on }}\napiVersion: a/v1\nkind: Crate\n{{- end }}",
     ];
     for answer in answers(&others.map(pasted)).0 {
         assert!(answer.sample.starts_with("Cannot read") && answer.size.is_empty(), "{answer:?}");
-        assert_eq!(answer.verdict, "Not known yet");
+        assert_eq!(answer.verdict, "No answer yet");
     }
-    for answer in
-        answers(&["spec: { a: b }", r#"{"note":"b"}"#, "name: a\nstatus: b"].map(pasted)).0
+    let templates =
+        answers(&others[others.len() - 2..].iter().map(|text| pasted(text)).collect::<Vec<_>>()).0;
+    assert!(templates.iter().all(|answer| answer.sample.contains("helm template")));
+    for answer in answers(
+        &[
+            "spec: { a: b }",
+            r#"{"note":"b"}"#,
+            "name: a\nstatus: b",
+            "spec: { summary: '{{ $labels.pod }} is down' }",
+        ]
+        .map(pasted),
+    )
+    .0
     {
         assert!(answer.sample.starts_with("Read the object"), "{answer:?}");
     }
@@ -106,17 +121,17 @@ fn ordinary_cases_on_a_shared_cluster_get_a_yes_with_its_conditions() {
         (
             json!({ "objects": 900, "writes": "5/h", "subscribers": 4, "memory": "", "managed": true }),
             3_000,
-            " of memory, because",
+            "a third must stay free",
         ),
         (
             json!({ "objects": 8000, "growth": 600, "retention": "2 weeks", "writes": "9000/day", "subscribers": 5 }),
             20_000,
-            "for 8,400 objects",
+            "count 8,400 objects",
         ),
         (
             json!({ "objects": 300, "writes": "300/min", "subscribers": 300, "selected": 1 }),
             30_000,
-            "old versions are its largest cost",
+            "Size of etcd",
         ),
     ];
     let inputs = cases.clone().map(|(mut input, bytes, _)| {
@@ -125,10 +140,14 @@ fn ordinary_cases_on_a_shared_cluster_get_a_yes_with_its_conditions() {
     });
     for (answer, (_, _, words)) in answers(&inputs).0.iter().zip(cases) {
         let says = |words| answer.text.contains(words);
-        assert!(answer.verdict.starts_with("Yes") && says(words), "{}", answer.text);
+        assert!(
+            (answer.verdict == YES || answer.verdict.starts_with(NEEDS)) && says(words),
+            "{}",
+            answer.text
+        );
         assert!(
             says("Without a budget in a webhook")
-                && says("assumes a fast disk")
+                && says("on a fast disk")
                 && says("a ResourceQuota")
                 && says("half of your quota"),
             "{}",
@@ -186,17 +205,50 @@ fn an_object_near_a_size_limit_gets_no_yes() {
         object.to_string()
     };
     let cases = [
-        (with_text(1_000_000), "Yes"),
-        (with_text(1_100_000), "Not known yet"),
-        (with_text(1_540_000), "No:"),
-        (annotated(200_000), "Yes"),
-        (annotated(210_000), "Not known yet"),
+        (with_text(1_000_000), YES),
+        (with_text(1_100_000), TIGHT),
+        (with_text(1_540_000), NO),
+        (annotated(200_000), YES),
+        (annotated(210_000), TIGHT),
     ];
     let inputs = cases.each_ref().map(
         |(sample, _)| json!({ "objects": 2, "writes": 0, "subscribers": 1, "sample": sample }),
     );
     for (answer, (_, verdict)) in answers(&inputs).0.iter().zip(cases) {
-        assert!(answer.verdict.starts_with(verdict), "{answer:?}");
-        assert_eq!(answer.text.contains("'s limit of"), verdict != "Yes", "{answer:?}");
+        assert!(answer.verdict == verdict, "{answer:?}");
+        assert_eq!(answer.text.contains("'s limit of"), verdict != YES, "{answer:?}");
+    }
+}
+
+/// Each row has a kind, and the counts of one public object of it. No object of these API groups is in the model's table.
+#[needs(chromium)]
+#[test]
+fn a_typed_size_covers_most_real_objects_and_its_yes_never_becomes_a_no() {
+    let real: Vec<(String, f64, f64, f64, f64, f64)> =
+        serde_json::from_str(include_str!("real-objects.json")).unwrap();
+    let typed = real.iter().map(|(_, bytes, ..)| {
+        json!({ "objects": 1, "size": format!("{bytes} B"), "writes": 10, "subscribers": 12, "queued": true })
+    });
+    let typed = Vec::from_iter(typed);
+    let (found, model) = answers(&typed);
+    let mut with_sample = Vec::new();
+    let mut covered = 0;
+    for ((mut input, answer), row) in typed.into_iter().zip(found).zip(real) {
+        let (_, bytes, fields, maps, managed_keys, managed_bytes) = row;
+        let most = answer.plan.strip_prefix("Plan with at most ").unwrap().split(' ').next();
+        input["objects"] = most.into();
+        input["fields"] = fields.into();
+        input["structure"] = format!("{maps}-{managed_keys}-{managed_bytes}").into();
+        with_sample.push(input);
+
+        let heap = |shape: Shape| model.objects.per_object(&shape).heap;
+        let [light, _, heavy] = Shape::of_real_objects(bytes).map(heap);
+        let own =
+            Shape { bytes, fields, structure: Structure { maps, managed_keys, managed_bytes } };
+        covered += usize::from((light..=heavy).contains(&heap(own)));
+    }
+    assert!(covered >= 35, "{covered} of 50");
+    for (input, answer) in with_sample.iter().zip(answers(&with_sample).0) {
+        assert!([YES, TIGHT].contains(&answer.verdict.as_str()), "{input}: {}", answer.text);
     }
 }

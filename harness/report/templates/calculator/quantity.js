@@ -21,6 +21,9 @@ function inUnits(number, units, digits) {
 }
 
 const size = (bytes, digits) => inUnits(bytes, [[1e12, 'TB'], [1e9, 'GB'], [1e6, 'MB'], [1e3, 'kB'], [1, 'bytes']], digits);
+// A limit that the reader has entered keeps its digits.
+const exactSize = (bytes) => (bytes % GIB ? size(bytes, 3) : `${bytes / GIB} GiB`);
+const counted = (count, noun) => `${amount(count, 12)} ${noun}${count === 1 ? '' : 's'}`;
 const duration = (seconds) => inUnits(seconds, [[365 * DAY, 'years'], [DAY, 'days'], [3600, 'hours'], [60, 'min'], [1, 's']]);
 
 // Returns the number at the start of `text`, and the rest in lower case. In a count, "8.000" cannot mean 8.
@@ -28,7 +31,7 @@ function splitNumber(text, isCount) {
   // Old links have sizes such as 1.234, but "1.500 B" and "1.500/h" can hardly mean one and a half.
   const hasSmallUnit = /\d\s*(b|bytes?|(\/|per)\s*[mhd]\w*)\s*$/i.test(text);
   const [, typed, rest] = text.trim().toLowerCase().match(/^([.,]?\d(?:[\d.,]|[\s'’_]\d{3}(?!\d))*(?:e[+-]?\d+)?)\s*(.*)$/s) ?? [];
-  if (typed === undefined) throw new Error('Write a number that is not negative.');
+  if (typed === undefined) throw new Error(/^\s*[-−]\s*\d/.test(text) ? 'Write a number that is not negative.' : 'Start with a number.');
   let digits = typed.replace(/[\s'’_]/g, '');
   const [, mark, more] = digits.match(/^[1-9]\d{0,2}([.,])\d{3}((?:\1\d{3})*)$/) ?? [];
   if (more || (mark && isCount && !/^[km]/.test(rest))) digits = digits.replaceAll(mark, '');
@@ -48,12 +51,21 @@ function readCount(text, { min }) {
   return [value, amount(value, 12)];
 }
 
+// As in a pod's resources, 500m is half a core.
+function readCores(text) {
+  const [number, rest] = splitNumber(text, false);
+  const value = rest === 'm' ? number / 1000 : number;
+  if (!/^(m|cores?|v?cpus?)?$/.test(rest) || value < 0.1 || value > 1024) throw new Error('Write from 0.1 to 1024 cores, such as 2 or 500m.');
+  return [value, amount(value, 4)];
+}
+
 function readRate(text, { per }) {
   const [number, rest] = splitNumber(text, per === 'day');
   const [, prefix, period = per] = rest.match(/^([km]?)\s*(?:(?:\/|per)\s*([a-z]+))?$/) ?? [];
   // Beside a rate per second, "5m" could mean minutes or thousandths.
-  if (prefix === undefined || (prefix === 'm' && per !== 'day') || !Object.hasOwn(PERIODS, period)) throw new Error('Write a rate such as 5, 0.5 or 30/min.');
-  const value = number * PREFIXES[prefix] * PERIODS[per] / PERIODS[period];
+  const periods = { ...PERIODS, ...LONG_PERIODS };
+  if (prefix === undefined || (prefix === 'm' && per !== 'day') || !Object.hasOwn(periods, period)) throw new Error('Write a rate such as 5, 0.5 or 30/min.');
+  const value = number * PREFIXES[prefix] * periods[per] / periods[period];
   return [value, `${amount(value, 4)} per ${per}`];
 }
 

@@ -4,6 +4,7 @@ use kab_test_needs::needs;
 use kab_verdict::cost::{CostModel, Shape, Workload};
 use serde_json::{Value, from_value, json};
 
+use super::{DATABASE, NEEDS, NO, PROBABLY, TIGHT, UNKNOWN, UNLIKELY, YES};
 use crate::slow::browser::{chromium, run_probe};
 use crate::slow::frozen::PAGES;
 
@@ -14,92 +15,97 @@ const TEXT: &str = "fields=2&structure=4-3-39";
 /// Small records on a server with much memory.
 const FLAT: &str = "size=0.284&fields=2&structure=6-4-61&memory=128";
 
-const OVER: &str = "No, not on this control plane, because ";
-const UNKNOWN: &str = "Not known yet, because ";
+const MISSING: &str = "No answer yet";
 
 /// Each case has URL parameters that change a small workload, the expected verdict, and a part of the reason.
 const CASES: &[(&str, &str, &str)] = &[
+    ("", YES, "Use admission policies against mass deletion"),
+    ("objects=", MISSING, "Enter the number of objects"),
+    ("objects=0", MISSING, "Enter the new objects per day"),
+    ("writes=", MISSING, "Enter the writes per second"),
+    ("objects=0&growth=40&retention=30&TEXT", YES, "count 1,200 objects"),
+    ("growth=100000&retention=1 h&TEXT", YES, "count 4,167 objects"),
+    ("growth=100000", NO, "which you have in two years"),
+    ("TEXT", YES, "with up to 20 tenants"),
+    ("shared=on", YES, "a client that updates in a loop"),
+    // Without the memory.
+    ("TEXT&memory=", NEEDS, "kab inspect --context"),
+    ("objects=2000&RECORDS&subscribers=20&memory=unknown", NEEDS, "Install the priority level"),
+    ("FLAT&objects=300000&subscribers=10&queued=on&memory=", NEEDS, "the case has no margin"),
+    ("FLAT&objects=300000&subscribers=40&memory=", NO, "each LIST takes"),
+    // More seats run more LISTs at a time.
     (
-        "",
-        "Yes, with the remedies below, because ",
-        "Every application needs its remedies: admission policies against mass deletion",
+        "objects=3000&RECORDS&subscribers=20&queued=on",
+        YES,
+        "The answer depends on the priority level",
     ),
-    ("objects=", UNKNOWN, "Enter the number of objects"),
-    ("objects=0", UNKNOWN, "Enter the new objects per day"),
-    ("objects=0&growth=40&retention=30&TEXT", "Yes,", "The numbers are for 1,200 objects"),
-    ("TEXT&managed=on", "Yes,", "run kab inspect --context"),
-    ("TEXT", "Yes,", "with up to 20 tenants"),
-    ("writes=", UNKNOWN, "Enter the writes per second"),
-    ("TEXT&memory=", "Yes, with the remedies below and ", "Each API server needs"),
+    ("objects=3000&RECORDS&subscribers=20&queued=on&managed=on", UNLIKELY, "assume 2,000 seats"),
     (
-        "objects=2000&RECORDS&subscribers=20&memory=unknown",
-        UNKNOWN,
-        "because each API server needs",
+        "objects=3000&RECORDS&subscribers=20&queued=on&managed=on&seats=600",
+        YES,
+        "kab tested no managed",
     ),
-    ("shared=on", "Yes,", "a client that updates in a loop"),
-    ("growth=100000&retention=1 h&TEXT", "Yes,", "The numbers are for 4,167 objects"),
-    ("objects=30000&size=0.2&TEXT&writes=0&subscribers=1&memory=1.4", "Yes,", "quota=2048MiB"),
+    ("TEXT&seats=1000", YES, "max-requests-inflight=800"),
+    ("objects=30000&size=0.2&TEXT&writes=0&subscribers=1&memory=1.4", YES, "quota=2048MiB"),
     (
         "objects=30000&size=0.2&TEXT&writes=0&subscribers=1&memory=1.4&versions=5",
-        "No",
+        UNLIKELY,
         "--set versions=5",
     ),
-    ("objects=2000&RECORDS&writes=0&subscribers=50&selected=4 %25", "Yes,", "--set shares=25"),
-    ("TEXT&cores=1", "Yes,", "--set cores=1"),
-    ("TEXT&cores=4", "Yes,", "The times are extrapolated"),
+    ("objects=2000&RECORDS&writes=0&subscribers=50&selected=4 %25", YES, "--set shares=25"),
+    ("TEXT&cores=1", YES, "--set cores=1"),
+    ("TEXT&cores=4", YES, "The times are extrapolated"),
+    ("TEXT&cores=500m", UNKNOWN, "less than one core"),
     // With enough memory, time is the limit.
-    ("FLAT&objects=200000&subscribers=3&streamed=on", "Yes,", "relist=stream"),
-    ("FLAT&objects=300000&subscribers=10&queued=on", UNKNOWN, "each LIST takes"),
-    ("FLAT&objects=300000&subscribers=20", OVER, "the API server ends it after 60 s"),
-    ("FLAT&objects=150000&subscribers=10&queued=on", "Yes,", "noPriorityLevel=false"),
-    ("FLAT&objects=150000&subscribers=10&queued=on&cores=1", UNKNOWN, "each LIST takes"),
-    // More memory must not take away the priority level as a remedy.
-    ("objects=15000&size=10&TEXT&subscribers=20&memory=4", "Yes,", "You need the priority level"),
-    ("objects=15000&size=10&TEXT&subscribers=20&memory=64", "Yes,", "You need the priority level"),
-    ("objects=35000&size=10&TEXT&subscribers=20&memory=8", OVER, "tick its box"),
-    ("objects=35000&size=10&TEXT&subscribers=20&memory=64", OVER, "tick its box"),
-    ("objects=1000&size=1&writes=100&subscribers=5", UNKNOWN, "depends on the CPU time of a write"),
-    ("need=transactions", "No:", "half done"),
-    ("need=erasure", "Yes,", "PostgreSQL fails at this, too"),
-    ("need=every-event&writes=0.1", "No:", "API server restart"),
-    ("need=every-event&writes=0.1&managed=on", "No:", "API server restart"),
-    ("need=unique", "Yes,", "recommended design"),
-    ("objects=10&writes=0&size=2000&fields=1", "No:", "Records above 1.5 MiB"),
-    ("objects=10&writes=0&size=1.5MiB&fields=1", "No:", "Records above 1.5 MiB"),
-    ("objects=200k&size=50&TEXT&quota=16&memory=64", "No:", "8 GiB at most"),
-    ("objects=1000&size=100&writes=100&subscribers=2&memory=8", OVER, "because etcd needs"),
-    ("growth=100000", "No:", " days"),
-    ("objects=30000&size=100&TEXT&memory=64", OVER, "raise etcd's quota"),
-    ("objects=30000&size=100&TEXT&memory=64&managed=on", OVER, "cannot raise the quota"),
-    ("objects=10000&size=100&TEXT&memory=64&shared=on", OVER, "a cluster of its own"),
-    ("TEXT&quota=55 MB", "Yes,", "The limit is 55 MB, which is your quota"),
-    ("TEXT&quota=30 MB", UNKNOWN, "too close to the limit"),
-    ("TEXT&quota=13 MB", OVER, "It starts with 2,521 objects"),
-    ("writes=200&subscribers=100000", "No:", "cannot check this case"),
-    // Typed numbers give a range. The same numbers decide once a sample has given their structure.
-    ("objects=10000&size=4&fields=200", UNKNOWN, "Paste a sample object"),
+    ("FLAT&objects=200000&subscribers=3&streamed=on", YES, "relist=stream"),
+    ("FLAT&objects=300000&subscribers=10&queued=on", TIGHT, "each LIST takes"),
+    ("FLAT&objects=300000&subscribers=8", UNLIKELY, "the API server ends it after 60 s"),
+    ("FLAT&objects=300000&subscribers=20", NO, "more than its timeout of 60 s"),
+    ("FLAT&objects=150000&subscribers=10&queued=on", YES, "of 128 GB"),
+    ("FLAT&objects=150000&subscribers=10&queued=on&cores=1", TIGHT, "each LIST takes"),
     (
-        "objects=10000&size=4&fields=200&structure=6-5-74",
-        "Yes,",
-        "--set size=3207B --set records=18 ",
-    ),
-    (
-        "objects=5000&size=4&writes=10&subscribers=1&memory=16&quota=120MB",
+        "objects=1000&size=1&writes=100&subscribers=5",
         UNKNOWN,
-        "at the upper end of the range",
+        "more than in our largest published load",
     ),
-    // DNS records, shopping carts and scan reports.
-    ("objects=8000&size=0.6&subscribers=60", "Yes,", "noPriorityLevel=false"),
-    ("objects=20000&size=4&writes=300&subscribers=0", UNKNOWN, "because etcd needs"),
-    ("objects=30000&RECORDS&writes=1&subscribers=0", OVER, "even without a crash"),
-    ("objects=30000&size=10&writes=1&subscribers=0", UNKNOWN, "would be killed"),
+    ("need=transactions", DATABASE, "half done"),
+    ("need=erasure", NO, "PostgreSQL fails at this, too"),
+    ("need=every-event&writes=0.1", DATABASE, "API server restart"),
+    ("need=every-event&writes=0.1&managed=on", DATABASE, "API server restart"),
+    ("need=unique", YES, "a hash of the value as the name"),
+    ("need=tenant-load", UNKNOWN, "we have no result for your need"),
+    ("objects=10&writes=0&size=2000&fields=1", DATABASE, "Records above 1.5 MiB"),
+    ("objects=10&writes=0&size=1.5MiB&fields=1", DATABASE, "Records above 1.5 MiB"),
+    ("objects=300k&size=50&TEXT&quota=16&memory=64", NO, "the 8 GiB that it advises at most"),
+    (
+        "objects=1000&size=100&writes=100&subscribers=2&memory=8",
+        NO,
+        "Old versions are etcd's largest cost",
+    ),
+    ("objects=30000&size=100&TEXT&memory=64", NO, "more than its quota of 2 GiB"),
+    ("objects=12000&size=100&TEXT&memory=64&shared=on", NO, "your half of its quota"),
+    ("TEXT&quota=55 MB", YES, "of 55 MB"),
+    ("TEXT&quota=30 MB", TIGHT, "close to its quota"),
+    ("TEXT&quota=13 MB", NO, "It starts with 2,521 objects"),
+    ("writes=200&subscribers=100000", NO, "cannot test this case"),
+    // A typed size stands for real objects. The same size decides once a sample has given its structure.
+    ("objects=7000&size=6", PROBABLY, "if your objects are deeply nested"),
+    ("objects=7000&size=6&TEXT", YES, "chosen for the stored size and the memory of yours"),
+    ("objects=7000&size=6&fields=1000", NO, "for a typical object"),
+    ("objects=10000&size=4&fields=200&structure=6-5-74", YES, "--set size=3207B --set records=18 "),
+    // Shopping carts and scan reports.
+    (
+        "objects=20000&size=4&writes=300&subscribers=0&memory=16",
+        UNKNOWN,
+        "some of our tests failed above 500 MB",
+    ),
+    ("objects=30000&RECORDS&writes=1&subscribers=0", NO, "even without a crash"),
     // `watch-storm`, and two remedies that ended it.
-    ("objects=2000&RECORDS&writes=0&subscribers=50", OVER, "This watch storm needs 10 GB"),
-    ("objects=2000&RECORDS&writes=0&subscribers=50&queued=on", "Yes,", "before=30s"),
-    ("objects=2000&RECORDS&writes=0&subscribers=50&streamed=on", "Yes,", "relist=stream"),
+    ("objects=2000&RECORDS&writes=0&subscribers=50", NO, "needs 10 GB after a crash"),
+    ("objects=2000&RECORDS&writes=0&subscribers=50&queued=on", YES, "before=30s"),
+    ("objects=2000&RECORDS&writes=0&subscribers=50&streamed=on", YES, "relist=stream"),
     // Twice the data of that run.
-    ("objects=4000&RECORDS&writes=0&subscribers=50&streamed=on", UNKNOWN, "tick its box"),
-    ("objects=4400&RECORDS&writes=0&subscribers=50&streamed=on&queued=on", UNKNOWN, "more memory"),
+    ("objects=4000&RECORDS&writes=0&subscribers=50&streamed=on", TIGHT, "can fall back"),
     // `design-bad-day` with 100 watchers, which did not always recover, and its published load, which did.
     (
         "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=100&subscribers=100&queued=on&streamed=on",
@@ -108,19 +114,13 @@ const CASES: &[(&str, &str, &str)] = &[
     ),
     (
         "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=50&subscribers=30&queued=on",
-        "Yes,",
+        YES,
         "the recommended design used 1.26",
-    ),
-    // `design-bad-day` with its default load, which no published run has.
-    (
-        "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=100&subscribers=50&queued=on",
-        UNKNOWN,
-        "because it depends on the CPU time of a write",
     ),
     (
         "objects=10000&size=0.989&TEXT&writes=120&subscribers=20&queued=on",
         UNKNOWN,
-        "Extrapolated: writes",
+        "fitted to fewer writes",
     ),
 ];
 
@@ -193,7 +193,13 @@ const TYPED: &[(&str, &str, &str)] = &[
     ("retention", "6m", "Write a time such as 12 h, 7 days or 6 months."),
     ("retention", "forever", ""),
     ("retention", "1.095", "Do you mean 1095 or 1.09? Write one of these."),
-    ("growth", "unknown", "Write a number that is not negative."),
+    ("growth", "unknown", "Start with a number."),
+    ("growth", "1000/month", "= 33.33 per day"),
+    ("cores", "500m", "= 0.5"),
+    ("cores", "2k", "Write from 0.1 to 1024 cores, such as 2 or 500m."),
+    ("crd", "orders.a.b", ""),
+    ("crd", "orders", "Write the plural and the group, as in orders.shop.example.com."),
+    ("namespace", "a\": x", "Write the name of a namespace, in lower case."),
     ("selected", "1", "= 1 of the objects"),
     ("selected", "2,5%", "= 2.5 % of the objects"),
     ("selected", "1/500", "= 0.2 % of the objects"),
@@ -226,57 +232,68 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
         .replace("STORED", &stored.to_string())
         .replace("SAMPLE", &sample.to_string());
     let (seen, console): (Value, _) =
-        run_probe(&chromium, &probe, &PAGES.join("published/index.html"));
+        run_probe(&chromium, &probe, &PAGES.join("published/calculator.html"));
     let text = |name: &str| seen[name].as_str().unwrap();
     assert_eq!(console, Vec::<String>::new());
 
-    assert_eq!(text("atStart"), "4 GB2 GiB");
-    let first_sight = text("atFirstSight");
-    assert!(2 * first_sight.len() < text("fromUrl").len(), "{first_sight}");
-    assert!(first_sight.contains("What to do") && !first_sight.contains("3,000 IOPS"));
-    assert!(text("fromUrl").contains("3,000 IOPS"));
+    assert!(text("atStart").starts_with("Yes, because"), "{}", text("atStart"));
     assert_eq!(seen["provider"], json!([["6 GB", true, "cloud.google.com"], ["1 GB", true, ""]]));
     let changes = seen["changes"].as_object().unwrap();
     assert!(changes.len() > 15 && changes.values().all(|changed| changed == true), "{changes:#?}");
-    assert_eq!(text("url"), "?need=unique&objects=3000&size=2&writes=5&subscribers=10&shared=on");
+    assert_eq!(text("url"), "?objects=3000&size=2&writes=5&subscribers=10&need=unique&shared=on");
     assert_eq!(text("fromUrl"), text("typed"));
-    assert!(text("oldLink").starts_with("Yes,") && text("oldLink").contains("Without watchers"));
+    assert!(text("oldLink").starts_with("Yes,") && text("oldLink").contains("It has one watcher"));
     assert!(text("sampleUrl").contains("structure=") && !text("sampleUrl").contains("secret"));
     let [url, verdict]: [String; 2] = from_value(seen["preset"].clone()).unwrap();
     assert!(url.contains("size=747+B") && url.contains("structure=16-22-371"), "{url}");
     assert!(verdict.starts_with("Yes"), "{verdict}");
-    assert_eq!(text("presetAfterTyping"), "");
+    assert_eq!(seen["forgotten"], json!(["3", ""]));
+    let restored = "nested as in “cert-manager Certificate”, 18 fields";
+    assert_eq!(seen["restored"], json!(["gke", "cert-manager Certificate (750 bytes)", restored]));
     assert_eq!(seen["memoryIfManaged"], json!(["", "4 GB", "8", "8"]));
-    assert!(text("oldManagedLink").contains("and have 4 GB"), "{}", text("oldManagedLink"));
+    assert!(text("oldManagedLink").contains("of 4 GB"), "{}", text("oldManagedLink"));
     assert!(text("badSample").starts_with("Cannot read the sample"));
     assert!(text("onManaged").contains("does not allow the remedy"));
     assert!(text("badNumber").starts_with("Writes per second:"));
 
+    let mut wrong = Vec::new();
     for (index, (input, verdict, reason)) in CASES.iter().enumerate() {
         let result = seen["cases"][index].as_str().unwrap();
-        assert!(result.starts_with(verdict) && result.contains(reason), "{input}: {result}");
+        let start =
+            if *verdict == NEEDS { NEEDS.to_owned() } else { format!("{verdict}, because") };
+        if !(result.starts_with(&start) && result.contains(reason)) {
+            wrong.push(format!("{input}: {result}"));
+        }
         let sets = super::settings(result);
-        assert!(sets.len() >= 7 || !verdict.starts_with("Yes"), "{result}");
+        assert!(sets.len() >= 7 || *verdict != YES, "{result}");
         kab_scenario::Plan::new(&kab_scenario::load("budgets", &sets).unwrap(), 1).unwrap();
     }
     for (index, (input, run)) in FAILURES.iter().enumerate() {
         let [result, links] = [0, 1].map(|part| seen["failures"][index][part].as_str().unwrap());
-        assert!(
-            result.starts_with("No") && links.contains(&format!("{run}/report.html")),
-            "{input}: {result} {links}"
-        );
+        let is_hopeful = [YES, PROBABLY].iter().any(|verdict| result.starts_with(verdict));
+        if is_hopeful || !links.contains(&format!("{run}/report.html")) {
+            wrong.push(format!("{input}: {result} {links}"));
+        }
     }
-    assert_eq!(seen["fold"], json!([false, true]));
+    assert!(wrong.is_empty(), "{}", wrong.join("\n\n"));
     assert_eq!(seen["readings"], json!(TYPED));
 
     // The cost model in JavaScript must agree with the one in Rust.
     assert_eq!(from_value::<Shape>(seen["shape"].clone()).unwrap(), Shape::of(&sample));
     assert_eq!(from_value::<Shape>(seen["storedShape"].clone()).unwrap(), Shape::of(&stored));
-    let extremes: [Shape; 2] = from_value(seen["extremes"].clone()).unwrap();
-    assert_eq!(extremes, Shape::extremes(1200.0, 500.0));
+    let real: Vec<[Shape; 3]> = from_value(seen["realShapes"].clone()).unwrap();
+    for [light, typical, heavy] in real {
+        for (browser, rust) in
+            [light, typical, heavy].iter().zip(Shape::of_real_objects(typical.bytes))
+        {
+            let sum =
+                |shape: &Shape| shape.fields + shape.structure.maps + shape.structure.managed_bytes;
+            assert!((sum(browser) - sum(&rust)).abs() < 1e-6, "{browser:?} and {rust:?}");
+        }
+    }
     let model: CostModel = from_value(seen["model"].clone()).unwrap();
     for (index, workload) in
-        from_value::<[Workload; 6]>(seen["workloads"].clone()).unwrap().iter().enumerate()
+        from_value::<[Workload; 8]>(seen["workloads"].clone()).unwrap().iter().enumerate()
     {
         let (rust, browser) = (json!(model.predict(workload)), &seen["predictions"][index]);
         assert_eq!(rust["extrapolated"], browser["extrapolated"]);
@@ -293,6 +310,8 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
             "/restart/seconds",
             "/restart/loadSeconds",
             "/restart/listSeconds",
+            "/restart/faster/seconds",
+            "/restart/faster/listSeconds",
         ] {
             let number = |prediction: &Value| prediction.pointer(name).unwrap().as_f64().unwrap();
             let difference = (number(&rust) - number(browser)).abs();

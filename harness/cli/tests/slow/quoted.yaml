@@ -80,7 +80,7 @@ verdicts:
       run: published/slow-disk-lease
       claim: the-lease-is-lost
       verdict: refuted
-  harness/report/templates/case.html:
+  harness/report/templates/calculator/review.js:
     - words: A second API server does not reduce the budget for a recovery
       run: published/rolling-restart-storm
       claim: one-server-gets-all
@@ -172,9 +172,13 @@ verdicts:
       run: published/watch-storm
       claim: a-crash-causes-more
       verdict: confirmed
-    - words: permissions that it did not need
+    - words: Narrow roles stopped direct requests
       run: published/rbac-leak
       claim: more-than-was-meant
+      verdict: refuted
+    - words: still read the data by a detour
+      run: published/indirect-access
+      claim: detours-work
       verdict: confirmed
     - words: 16 writers of one counter lost
       run: published/conflict-rate
@@ -201,6 +205,7 @@ setups:
   - { words: We let 50 clients watch, scenario: watch-storm, has: { steps.listen.subscribe.count: 50, steps.listen.subscribe.relist: list } }
   - { words: its 4 GiB of memory, scenario: watch-storm, has: { cluster.memory.limit: 4GiB } }
   - { words: restarted two servers in turn, scenario: rolling-restart-storm, has: { cluster.apiserver.replicas: 2 } }
+  - { words: ran out of its 1.5 GiB, scenario: rolling-restart-storm, has: { cluster.memory.limit: 1536MiB } }
   - { words: Sixteen clients each read, scenario: conflict-rate, has: { steps.mergePatch.contend.writers: [16] } }
 
 # Words in the reports of reports/thresholds, whose limits the needs, the register, the calculator and `watch-fan-out` cite.

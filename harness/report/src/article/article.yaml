@@ -33,7 +33,6 @@ tests:
   streamed: { run: watch-storm, cell: bare-with_remedy=streamed-lists, metIf: { a-crash-causes-more: refuted } }
   rolling: { run: rolling-restart-storm, cell: bare, metIf: { a-server-runs-out: confirmed } }
   missed: { run: watch-is-not-a-log, cell: hardened, metIf: { changes-are-never-heard-of: confirmed } }
-  admin: { run: rbac-leak, cell: naive, metIf: { more-than-was-meant: confirmed } }
   narrow: { run: rbac-leak, cell: hardened, metIf: { more-than-was-meant: refuted } }
   detours: { run: indirect-access, cell: bare, metIf: { detours-work: confirmed } }
   names: { run: end-users, cell: bare, metIf: { no-list-and-a-leak: confirmed } }
@@ -56,20 +55,38 @@ sections:
           application, overloaded and crashed it with our test tool kab, and compared it with PostgreSQL.
       - show: answer
       - text: |-
-          | Objects | Memory of the API server | Recovered from a crash | Ran out of memory | Plan with at most |
-          |---|---:|---:|---:|---:|
-          | Flat records of 0.3 kB | 4 GB | 70,000 | 100,000 | **50,000** |
-          | Flat records of 0.3 kB | 16 GB | 300,000 | 450,000 | **210,000** |
-          | Orders with 20 lines, 3 kB | 4 GB | 15,000 | 22,000 | **11,000** |
-          | Orders with 20 lines, 3 kB | 16 GB | 70,000 | 100,000 | **49,000** |
+          | Objects | Memory of the API server | Plan with at most |
+          |---|---:|---:|
+          | Flat records of 0.3 kB | 4 GB | **50,000** |
+          | Flat records of 0.3 kB | 16 GB | **210,000** |
+          | Orders with 20 lines, 3 kB | 4 GB | **11,000** |
+          | Orders with 20 lines, 3 kB | 16 GB | **49,000** |
 
-          [These runs](../../reports/budgets.md#the-sizes-that-we-ran) had two CPU cores, 5 writes per second, and 10 watchers that reload with one LIST each. They used API Priority and Fairness to run only a few LISTs at a time, which you must set up, too. The last column comes from kab's calculator, and leaves a third of the memory free. On a managed cluster, a small quota of etcd can allow fewer objects.
+          These numbers leave a third of the memory free, and [we crashed servers with more objects](../../reports/budgets.md#the-sizes-that-we-ran) to check them. They are for 5 writes per second, and for 10 watchers that each reload all objects with one request. They need a *priority level*, a setting of Kubernetes that runs only a few such requests at a time.
       - text: >-
           Kubernetes itself [advises against this](https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/):
           “Avoid using a Custom Resource as data storage for application, end user, or monitoring data.” This article shows why, and when you can do it anyway.
           Each test ran Kubernetes {version} on one machine with {cores} CPU cores ({cpus}). Rates and times depend on that CPU, so each report names its own.
-          If you already know your numbers, go to [the calculator](#case).
+          If you already know your numbers, go to [the calculator](calculator.html).
       - show: contents
+
+  - id: bugs
+    topic: Bugs that we found
+    blocks:
+      - text: >-
+          **In Kubernetes, [a DELETE can ignore a new finalizer](../../reports/finalizer-races.md).** A controller adds its finalizer while a user deletes the object. Both requests succeed,
+          but the object disappears at once, so the controller never cleans up. This is known upstream, as [kubernetes#77988](https://github.com/kubernetes/kubernetes/issues/77988).
+      - text: >-
+          **The removal of the last finalizer can ignore its `resourceVersion`.** One client adds a label while another removes that finalizer, and both send the same version.
+          One of them should get a conflict, but both succeed. We found no report of this.
+      - text: >-
+          **The operator framework kopf has [two bugs that leave an object unfinished](../../reports/public-operators.md).** If the operator is killed between marking a change as handled and writing the status, it never writes that status.
+          If it loses the response to adding its finalizer, it skips the object until the next event. We found no report of these, either.
+      - text: >-
+          **kine v0.17.6 on PostgreSQL [can acknowledge a create that it never stores](../../reports/kine-lost-creates.md).** One slow `INSERT` beside another write is enough.
+          kine had fixed that before our runs, in v0.17.8 and v0.16.9. k3s can use kine instead of etcd, but none of its final releases had this bug.
+      - text: >-
+          On etcd, we found [no other violation of consistency](../../reports/consistency/consistency-etcd/report.md) while we killed, paused and disconnected servers. The risks below are no bugs, but follow from the design of Kubernetes.
 
   - id: gain
     topic: What you gain
@@ -104,7 +121,6 @@ sections:
       - text: >-
           We ran one application on three backends. The *original design* copies the demonstration [k8s-as-backend](https://github.com/crixo/k8s-as-backend),
           including its defects. The *hardened* backend adds a schema, a quota, narrow roles and retries. Both call a webhook to validate each write. The third uses PostgreSQL and the message broker NATS.
-          These three exist only for our tests. The design that we recommend for your application comes at the end.
       - speeds:
           title: Requests per second at full load
           note: >-
@@ -121,9 +137,8 @@ sections:
           At that rate, the servers used {hardened:steady.cost.cpuPerOp} and {postgres:steady.cost.cpuPerOp} of CPU time for each create, including their idle work.
       - if: [hardenedKeepsUp, originalQueues, postgresQueues]
         text: >-
-          [The comparison](three-backends/report.md) favours PostgreSQL in two ways. Only Kubernetes paid for TLS and for the call of a webhook. And at full load, only the hardened backend notified its
-          subscribers as fast as it accepted writes, while the other two left that work for later.
-          But PostgreSQL also had a handicap: [we made NATS wait for the disk after each message](../../reports/benchmark.md#why-do-postgresqls-notifications-take-seconds), which slowed down its notifications.
+          [The comparison](three-backends/report.md) favours PostgreSQL, because only Kubernetes paid for TLS and for the call of a webhook. And at full load, only the hardened backend notified its subscribers as fast as it accepted writes.
+          If a create counts only when its subscriber has it, PostgreSQL's lead in kab's published runs [falls to 4.3 times](../../reports/benchmark.md#what-if-a-write-must-reach-its-subscriber). For that, we made NATS wait for the disk after each message.
 
   - id: load
     topic: Load
@@ -134,11 +149,10 @@ sections:
           The 32 clients above send less when the backend slows down, but real users keep coming. So in a second test, [we raised a fixed rate of creates](write-throughput/report.md) until one in a hundred
           took more than a second, a request failed, or more than 1,000 were in flight.
       - text: >-
-          The hardened backend reached {rate}, and PostgreSQL {postgresRate}, where our client may have been the limit. Brackets give the range of repeated runs, and the picture shows a single run.
+          The hardened backend reached {rate}, and PostgreSQL {postgresRate}, where our client may have been the limit. Brackets give the range of repeated runs.
           Each rate lasted only six seconds, which can hide a small overload, so plan for much less.
       - picture: write-throughput
       - text: >-
-          The API server does a lot for each write. It checks the client's permissions, decodes and validates the whole object, calls the webhook, and waits for etcd.
           Reads have another limit, because there is no index on your fields. [To find ten objects among 50,000](no-index-no-join/report.md), the API server looked at all of them, and
           took {scan}. With an index, PostgreSQL took {index}.
       - text: >-
@@ -162,7 +176,7 @@ sections:
           [a webhook that limits each tenant's writes](update-rate-limit/report.md), which we tested with a quota of 8 MiB.
       - if: [archiver]
         text: >-
-          To stay below the quota, move finished objects to an archive. [That lost nothing](retention/report.md) if we copied each object first, and deleted it only if it had not changed since.
+          To stay below the quota, [move finished objects to an archive](retention/report.md).
 
   - id: watches
     topic: Watch storms
@@ -178,27 +192,25 @@ sections:
           Objects with many nested fields need far more memory than their size in JSON suggests. If the server is killed for that, the next restart begins the next storm.
       - if: [rolling]
         text: >-
-          A second API server does not rule this out. [When we restarted two servers in turn](rolling-restart-storm/report.md), all watchers moved to one of them, and it ran out of memory.
+          A second API server does not rule this out. [When we restarted two servers in turn](rolling-restart-storm/report.md), all watchers moved to one of them, and it ran out of its 1.5 GiB.
       - text: >-
           **What to do.** Give these requests a *priority level* in Kubernetes' API Priority and Fairness, which lets the API server run only a few of them at a time. With it, the server survived, as the picture shows,
           but you must still keep to the limit at the top of this page. Its price is that three hung clients block all LISTs in that level. The server also survived if all clients streamed the objects, as Kubernetes' Go client does since version 1.35, instead of loading them in one response.
-          Do not rely on that alone, because clients can fall back to the old way while the server starts. With streamed lists, the server with 16 GB also survived the 450,000 records
-          of the first table, but its watchers needed over four minutes to catch up.
+          Do not rely on that alone, because clients can fall back to the old way while the server starts.
       - if: [missed]
         text: >-
           A watch is also no message queue. [A subscriber that was offline during a restart](watch-is-not-a-log/report.md) got the current objects, but missed the deletes and updates in between.
 
   - id: access
     topic: RBAC leaks
-    finding: RBAC decides by namespace and name, and never by content
-    if: [admin, narrow, detours]
+    finding: A narrow role does not keep others from your data
+    if: [narrow, detours]
     blocks:
       - text: >-
-          The original design gives its application an administrator's role in its namespace. [We tried every kind of request](rbac-leak/report.md), and found {admin:own.leaks} permissions that
-          the application did not need. A role with only the kinds and verbs that it uses removed all of them.
+          We gave each account a role with only the kinds and verbs that it uses, and [tried every kind of request](rbac-leak/report.md). None was allowed beyond these roles.
+          But [detours worked](indirect-access/report.md). A developer who could deploy in the same namespace acted as the application, and read its data. And an account that could only update an order had it deleted, by naming an owner that did not exist.
       - text: >-
-          But a narrow role is not enough. A developer who could deploy in the same namespace [acted as the application, and read its data](indirect-access/report.md).
-          And RBAC has no rule such as “only the customer may read this order”. An authorization webhook can require such a filter in a LIST, but managed clusters rarely allow one, and we did not test it.
+          RBAC also has no rule such as “only the customer may read this order”. An authorization webhook can require such a filter, but managed clusters rarely allow one, and we did not test it.
       - if: [names, gateway]
         text: >-
           That matters [if you have end users](end-users/report.md). A user whose role named her orders could not list them, because RBAC allows a whole list or none of it. A gateway that filters for her worked,
@@ -232,28 +244,16 @@ sections:
       - text: >-
           **What to do.** Use a database if a reference must never break. Otherwise, combine the webhook with a controller that waits, and let readers tolerate a missing customer.
 
-  - id: bugs
-    topic: Bugs that we found
-    blocks:
-      - text: |-
-          Most risks above follow from the design of Kubernetes. kab's published tests also found bugs:
-
-          - **Kubernetes has [two races between finalizers and deletes](../../reports/finalizer-races.md).** A DELETE can ignore a finalizer that is added at the same moment, which is known upstream. And the removal of the last finalizer can ignore its resourceVersion, of which we found no report.
-          - **kine v0.17.6 on PostgreSQL [can acknowledge a create that it never stores](../../reports/kine-lost-creates.md).** kine had fixed that before our runs, in v0.17.8 and v0.16.9. k3s can use kine instead of etcd, but none of its final releases had this bug.
-          - **The operator framework kopf has [two bugs](../../reports/public-operators.md)** that leave an object unfinished after a crash or a lost response. We found no report of these, either.
-
-          On etcd, we found [no other violation of consistency](../../reports/consistency/consistency-etcd/report.md) while we killed, paused and disconnected servers.
-
   - id: choice
     topic: A database, or custom resources?
     blocks:
       - text: "**Use a database if you need any of these,** and keep only configuration in custom resources:"
       - show: unmetNeeds
       - text: >-
-          **If you need none of them, and the calculator accepts your numbers, start from [the recommended design](../../docs/design.md).** That is a Helm chart and a few rules for your own application, and not one of the three backends above. It has the quota,
-          the priority level and the narrow role from this article. In a shared cluster, add the webhook that limits writes.
+          **If you need none of them, and the calculator accepts your numbers, start from [the recommended design](../../docs/design.md).** That is a Helm chart and a few rules for your own application. The chart has the priority level, and on request
+          quotas and narrow roles. In a shared cluster, add the webhook that limits writes.
       - text: >-
-          The speeds above are not those of this design. In [kab's published runs of it](../../reports/design.md#loads-that-we-tested), it carried 50 writes per second with 30 watchers for 15 minutes, with single servers on two CPU cores.
+          This design is none of the three backends above. In [kab's published runs of it](../../reports/design.md#loads-that-we-tested), it carried 50 writes per second with 30 watchers for 15 minutes, with single servers on two CPU cores.
           With replicated servers on the same cores, we tested only 25 writes per second.
       - if: [cascade, restore]
         text: >-
@@ -261,14 +261,15 @@ sections:
           And [deleting the CRD deletes all its objects](cascade-delete/report.md), so the design has a policy that rejects this.
       - text: >-
           If you outgrow custom resources, [a tested procedure](../../docs/leaving.md) moves the objects into PostgreSQL. The application cannot write in the meantime.
-      - text: >-
-          Your next step is to enter your numbers in the calculator. It predicts whether they fit, and gives you a command that tests the prediction on your machine.
-          For a review, [the risk register](findings.md) lists each risk with its warning sign and its remedy.
 
   - id: case
     topic: Your case
     blocks:
-      - show: calculator
+      - text: >-
+          Here is an application that fits. A platform keeps 5,000 settings of 2 kB, which change once a second, and three controllers watch them. No change spans two objects, and a controller needs only the newest state.
+          With 4 GB, [the calculator says “Yes”](calculator.html?objects=5000&size=2&writes=1&subscribers=3&queued=on), and gives the values for the chart and a command that tests them.
+      - text: >-
+          Enter your own numbers there, and print the page for a review. It works offline, so if GitHub shows you its source, download that one file. [The risk register](findings.md) lists each risk with its warning sign and its remedy.
 
   - id: limits
     topic: What these tests cannot tell you

@@ -285,6 +285,11 @@ fn a_panel_names_its_cell() {
     let with_kine =
         label(&|record| record.conditions.versions = [("kine".into(), "v1 on NATS".into())].into());
     assert_eq!(with_kine, "Kubernetes (kine on NATS)");
+    let with_other_name = label(&|record| {
+        record.cells[0].axes.insert("database".into(), "sqlite".into());
+        record.conditions.versions = [("kine".into(), "v1 on SQLite or v1 on NATS".into())].into();
+    });
+    assert_eq!(with_other_name, "Kubernetes (kine on SQLite)");
     let with_three = label(&|record| record.scenario.set.push("cluster.etcd.members=3".into()));
     assert_eq!(with_three, "Kubernetes (3 etcd members)");
 }

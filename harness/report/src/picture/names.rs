@@ -2,7 +2,7 @@
 //! `--set` can add systems and axes, or replace etcd.
 
 use kab_evidence::record::CellRecord;
-use kab_scenario::axis::{DATASTORE, KUBERNETES, REMEDY};
+use kab_scenario::axis::{KUBERNETES, REMEDY};
 use kab_scenario::model::picture::Setup;
 use kab_scenario::model::{Datastore, System};
 use kab_verdict::Evaluation;
@@ -27,11 +27,13 @@ pub(super) fn label(evaluation: &Evaluation, setup: &Setup, cell: &CellRecord) -
         name.as_str(),
         value.as_str().and_then(Datastore::from_name),
     ) {
-        (DATASTORE, Some(store)) => labels::datastore(store),
+        (_, Some(store)) => labels::datastore(store),
         (KUBERNETES, _) => format!("Kubernetes {}", plain(value)),
         _ => axis(name, value),
     }));
-    parts.extend(kine(evaluation, cell).filter(|_| !cell.axes.contains_key(DATASTORE)));
+    if datastore_axis(cell).is_none() {
+        parts.extend(kine(evaluation, cell));
+    }
     let mut sets = record.scenario.set.iter().rev().filter(|_| is_kubernetes(cell));
     let members = sets.find_map(|set| set.strip_prefix("cluster.etcd.members="));
     parts
@@ -53,11 +55,15 @@ fn is_kubernetes(cell: &CellRecord) -> bool {
     cell.system != System::Conventional.name()
 }
 
+/// Returns the datastore that an axis chooses for `cell`. A scenario can give that axis any name.
+fn datastore_axis(cell: &CellRecord) -> Option<Datastore> {
+    let mut axes = cell.axes.iter().filter(|(name, _)| *name != REMEDY);
+    axes.find_map(|(_, value)| Datastore::from_name(value.as_str()?))
+}
+
 /// Returns a name such as `kine on NATS`, unless `cell` has etcd.
 fn kine(evaluation: &Evaluation, cell: &CellRecord) -> Option<String> {
-    if let Some(store) =
-        cell.axes.get(DATASTORE).and_then(|name| Datastore::from_name(name.as_str()?))
-    {
+    if let Some(store) = datastore_axis(cell) {
         return (!store.is_etcd()).then(|| labels::datastore(store));
     }
     // The versions are those of all cells together.

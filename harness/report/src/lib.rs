@@ -11,7 +11,7 @@
 //! | building blocks | [`display`] | labels, numbers, tables and Markdown escaping |
 //! | | [`plot`] | SVG charts |
 //! | one run | [`finding`] | the main result |
-//! | | [`picture`] | the timeline, curve or table of steps that shows it |
+//! | | [`picture`] | the timeline, curve, bars or table of steps that shows it |
 //! | | [`rounds`] | the numbers of each round of a repeated run |
 //! | | [`costs`] | the cost model as tables |
 //! | | [`page`] | the content of the report, independent of its format |

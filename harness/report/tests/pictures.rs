@@ -171,6 +171,48 @@ fn a_curve_has_its_measurements_in_order_and_a_gap_for_a_missing_one() {
 }
 
 #[test]
+fn a_bar_shows_its_share_of_a_total_or_else_of_the_largest_in_its_unit() {
+    let rows = "{ label: a, value: write.ops.failed, of: write.ops.sent, harm: above 0 }, \
+        { label: b, value: write.ops.failed, harm: above 10 }, { label: c, value: write.ops.ok }, \
+        { label: d, value: renew.response.max }, { label: gone, value: gone.took }, \
+        { label: e, value: write.ops.dropped, of: write.ops.dropped, harm: above 0 }";
+    let Form::Bars(chart) = form(&format!("bars: [{rows}]")) else { panic!() };
+    let [group] = &chart.groups[..] else { panic!("{chart:?}") };
+    let bars = group.bars.iter().map(|bar| (&*bar.name, &*bar.text, bar.length, bar.tone));
+    let expected = [
+        ("a", "10 of 30", 1.0 / 3.0, Tone::Bad),
+        ("b", "10 of 30", 0.5, Tone::Good),
+        ("c", "20 of 30", 1.0, Tone::Neutral),
+        ("d", "250 ms", 1.0, Tone::Neutral),
+        ("e", "0 of 0", 0.0, Tone::Neutral),
+    ];
+    assert_eq!(Vec::from_iter(bars), expected);
+}
+
+#[test]
+fn several_setups_share_a_group_for_each_measurement() {
+    let setups = "setups: [{ label: x }, { label: y }, { label: not, in: conventional }]";
+    let rows =
+        "{ label: a, value: renew.attempts, harm: below 4 }, { label: gone, value: gone.took }";
+    let Form::Bars(chart) = form(&format!("{setups}, bars: [{rows}]")) else { panic!() };
+    assert_eq!(chart.description(), "a; x: ✗ 3; y: ✗ 3");
+}
+
+#[test]
+fn a_kill_is_counted_once_and_in_the_row_of_the_memory_if_there_is_one() {
+    for (row, is_in_row) in [("level: apiServerMemory", true), ("requests: [renew]", false)] {
+        let picture = format!("  picture: {{ shows: s, timeline: {{ rows: [{{ {row} }}] }} }}");
+        let mut evaluation = rendered(&picture, false).0.evaluation;
+        evaluation.record.cells[0].memory_limit = Some(100_000_000);
+        evaluation.record.cells[0].memory_kills = vec![at(2 * SECOND), at(99 * SECOND)];
+        let picture = Picture::of(&evaluation).unwrap();
+        assert_eq!(picture.description().contains("× out of memory: 1 kill"), is_in_row);
+        let drawing = picture.plot().unwrap().wide.content;
+        assert_eq!(drawing.matches("out of memory: 1 kill").count(), 1, "{row}");
+    }
+}
+
+#[test]
 fn a_table_says_what_each_step_did_and_whether_that_is_the_harm() {
     let rows = "{ label: a, value: renew, harm: fails }, { label: band }, { label: gone, value: gone }, \
         { label: b, value: write, harm: works }, { label: c, value: write.ops.failed, harm: above 10 }, \
@@ -217,6 +259,7 @@ fn labels_from_a_scenario_stay_text() {
     let forms = [
         "timeline: { rows: [{ label: L, requests: [renew], words: [L, L] }], shade: [{ label: L, steps: [renew] }] }",
         "curve: { x: L, y: L, points: [{ at: 1, value: renew.took }, { at: 2, value: renew.took }] }",
+        "bars: [{ label: L, value: renew.took }]",
         "steps: [{ label: L }, { label: L, value: renew.status, words: { '200': L } }]",
     ];
     for form in forms {

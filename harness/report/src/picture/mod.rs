@@ -1,6 +1,7 @@
-//! The picture that leads a report: a timeline, a curve or a table of steps. The scenario chooses it, and the stored
+//! The picture that leads a report: a timeline, a curve, bars or a table of steps. The scenario chooses it, and the stored
 //! measurements fill it, so a published run can be drawn again. What a run did not measure is left out.
 
+mod bars;
 mod curve;
 mod names;
 mod readings;
@@ -24,7 +25,7 @@ use crate::display::numbers::rough;
 use crate::display::prose::filled;
 use crate::finding::lead_cell;
 use crate::plot::timeline::Timeline;
-use crate::plot::{Curve, Plot};
+use crate::plot::{BarChart, Curve, Plot};
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Picture {
@@ -40,6 +41,7 @@ pub struct Picture {
 pub enum Form {
     Timeline(Timeline),
     Curve(Curve),
+    Bars(BarChart),
     Steps(StepTable),
 }
 
@@ -142,6 +144,7 @@ impl Picture {
                 Form::Timeline(timeline::of(evaluation, form, &shown)?)
             }
             Choice { curve: Some(form), .. } => Form::Curve(curve::of(evaluation, form, &shown)?),
+            Choice { bars, .. } if !bars.is_empty() => Form::Bars(bars::of(bars, &shown)?),
             Choice { steps, .. } => Form::Steps(steps::of(steps, &shown)?),
         };
         Some(Self { shows: choice.shows.clone(), note: choice.note.clone(), form })
@@ -152,6 +155,7 @@ impl Picture {
         match &self.form {
             Form::Timeline(timeline) => Some(timeline.plot()),
             Form::Curve(curve) => Some(curve.plot()),
+            Form::Bars(bars) => Some(bars.plot()),
             Form::Steps(_) => None,
         }
     }
@@ -161,6 +165,7 @@ impl Picture {
         match &self.form {
             Form::Timeline(timeline) => timeline.description(),
             Form::Curve(curve) => curve.description(),
+            Form::Bars(bars) => bars.description(),
             Form::Steps(_) => String::new(),
         }
     }

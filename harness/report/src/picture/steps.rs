@@ -185,14 +185,23 @@ fn outcome(step: &str, measured: &CellMeasurements, is_success_harmful: bool) ->
     Some(Found { text, detail, number: None, requests: (ok, failed, unknown) })
 }
 
+/// Applies a `harm` such as `above 0` or `below 200`. Returns `None` for any other.
+pub(super) fn is_beyond(number: f64, harm: &str) -> Option<bool> {
+    let (side, limit) = harm.split_once(' ')?;
+    let limit: f64 = limit.parse().ok()?;
+    match side {
+        "above" => Some(number > limit),
+        "below" => Some(number < limit),
+        _ => None,
+    }
+}
+
 impl Found {
     /// Returns `None` if `harm` does not apply to this kind of result.
     fn is(&self, harm: &str) -> Option<bool> {
         let (ok, failed, unknown) = self.requests;
-        let compared = |limit: &str| self.number.zip(limit.parse::<f64>().ok());
         match harm.split_once(' ') {
-            Some(("above", limit)) => compared(limit).map(|(number, limit)| number > limit),
-            Some(("below", limit)) => compared(limit).map(|(number, limit)| number < limit),
+            Some(("above" | "below", _)) => is_beyond(self.number?, harm),
             Some((_, text))
                 if is_fingerprint(&self.text)
                     && !(is_fingerprint(text) && self.text.starts_with(FINGERPRINT)) =>

@@ -25,7 +25,7 @@ mod strips;
 mod svg;
 pub mod timeline;
 
-pub use bars::{Bar, bars};
+pub use bars::{Bar, BarChart, BarGroup, ResultBar, bars};
 pub use capacity::{ProbeMark, capacity};
 pub use curve::{Curve, CurveLine, Point};
 pub use dots::{Dot, dots};

@@ -13,7 +13,7 @@ use crate::model::steps::VerbKind;
 use crate::model::system::System;
 use crate::parse::tree::{Data, Node};
 
-const FORMS: [&str; 3] = ["timeline", "curve", "steps"];
+const FORMS: [&str; 4] = ["timeline", "curve", "bars", "steps"];
 const ROW_FORMS: [&str; 6] = ["requests", "latency", "p99", "level", "watches", "lists"];
 const CURVE_FORMS: [&str; 3] = ["points", "over", "search"];
 
@@ -53,7 +53,10 @@ pub fn problems(root: &Node) -> Vec<Problem> {
                 let scope = Scope::Claim(&facts);
                 problems.extend(claim::problems(&[value], scope, ResultType::NumberOrDuration));
             }
-            Some(text) if text.contains('.') => problems.extend(unknown_measurement(value, &steps)),
+            // A bar needs a number, so only a table can name a step.
+            Some(text) if text.contains('.') || picture.get("bars").is_some() => {
+                problems.extend(unknown_measurement(value, &steps));
+            }
             _ => problems.extend(unknown_steps(
                 [value],
                 &[VerbKind::Request, VerbKind::Load, VerbKind::Sql],
@@ -64,11 +67,12 @@ pub fn problems(root: &Node) -> Vec<Problem> {
     problems
 }
 
-/// Returns each `value` of the picture's points and rows.
+/// Returns each `value` and each total of the picture's points, bars and rows.
 pub(super) fn values(root: &Node) -> impl Iterator<Item = &Node> {
-    let items = ["/spec/picture/steps", "/spec/picture/curve/points"].map(|at| root.items_at(at));
-    items.into_iter().flatten().flat_map(|item| {
-        item.get("value").into_iter().chain(item.entries_of("for").iter().map(|(_, value)| value))
+    let items = ["/spec/picture/steps", "/spec/picture/bars", "/spec/picture/curve/points"];
+    items.into_iter().flat_map(|at| root.items_at(at)).flat_map(|item| {
+        let overrides = item.entries_of("for").iter().map(|(_, value)| value);
+        item.get("value").into_iter().chain(item.get("of")).chain(overrides)
     })
 }
 

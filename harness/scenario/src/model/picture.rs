@@ -1,4 +1,4 @@
-//! The format of `spec.picture`: the timeline, curve or table of steps that leads a report.
+//! The format of `spec.picture`: the timeline, curve, bars or table of steps that leads a report.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ pub const HEADLINE: &str = "headline";
 /// In `says`, the name of the sentence of the cell's first claim, as its verdict chooses it.
 pub const VERDICT: &str = "verdict";
 
-/// The picture at the top of the report. It has one of `timeline`, `curve` and `steps`.
+/// The picture at the top of the report. It has one of `timeline`, `curve`, `bars` and `steps`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Picture {
@@ -24,8 +24,8 @@ pub struct Picture {
     /// The conditions that a reader must know, below the picture.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub note: String,
-    /// The matrix cells to compare: the panels of a timeline, the lines of a curve, or the columns of a table
-    /// [default: the cell of the finding].
+    /// The matrix cells to compare: the panels of a timeline, the lines of a curve, the bars of a group, or the
+    /// columns of a table [default: the cell of the finding].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 5))]
     pub setups: Vec<Setup>,
@@ -37,6 +37,10 @@ pub struct Picture {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "CurveForm")]
     pub curve: Option<CurveForm>,
+    /// Measurements to compare, each with a bar for each setup.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(min = 1, max = 6))]
+    pub bars: Vec<BarRow>,
     /// The rows of a table of steps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(min = 1, max = 20))]
@@ -204,6 +208,28 @@ pub struct CurvePoint {
     pub at: f64,
     /// The measurement, as in claims.
     pub value: String,
+}
+
+/// A measurement that is drawn as a bar for each setup.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct BarRow {
+    /// What is counted or measured, in a few words.
+    pub label: String,
+    /// The measurement, as in claims.
+    pub value: String,
+    /// The total that the value is a part of. The bar then shows that share.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub of: Option<String>,
+    /// Unit of arithmetic that gives a duration, a size or a share.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "HeadlineUnit")]
+    pub unit: Option<HeadlineUnit>,
+    /// The result that is bad news: `above 0` or `below 200` [default: none].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String", regex(pattern = r"^(above|below) [0-9]+(\.[0-9]+)?$"))]
+    pub harm: Option<String>,
 }
 
 /// A row of a table of steps. Without a `value`, it is a band that marks a turning point.

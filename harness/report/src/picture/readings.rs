@@ -6,6 +6,7 @@ use std::slice;
 use kab_evidence::attempt::Class;
 use kab_evidence::clock::Mono;
 use kab_evidence::oplog::Outcome;
+use kab_scenario::model::System;
 use kab_scenario::model::picture::{Level, RequestHarm, TimelineRow};
 use kab_scenario::unit::Span;
 use kab_verdict::number::Unit;
@@ -275,6 +276,7 @@ fn p99(row: &TimelineRow, shown: &Shown<'_>, window: Window) -> Option<Readings>
         lines,
         is_stepped: false,
         limit,
+        kills: Vec::new(),
     })
 }
 
@@ -309,7 +311,13 @@ fn watches(groups: &[&WatchesOverTime], window: Window) -> Option<Readings> {
         line.push((window.seconds(at).max(0.0), working.iter().sum::<f64>()));
     }
     line.push((window.length(), line.last()?.1));
-    Some(Readings::Level { unit: Unit::Number, lines: vec![line], is_stepped: true, limit: None })
+    Some(Readings::Level {
+        unit: Unit::Number,
+        lines: vec![line],
+        is_stepped: true,
+        limit: None,
+        kills: Vec::new(),
+    })
 }
 
 fn lists(groups: &[&WatchesOverTime], window: Window) -> Option<Readings> {
@@ -386,18 +394,33 @@ fn level(
         Level::Cpu if conditions.provider == "local" => {
             Some((f64::from(conditions.host.cores), "all cores"))
         }
-        Level::ApiServerMemory => shown.record.memory_limit.map(|bytes| (bytes as f64, "limit")),
+        Level::ApiServerMemory => {
+            shown.record.memory_limit.map(|bytes| (bytes as f64, "memory limit"))
+        }
         _ => None,
     };
     let limit = limit
         .filter(|(value, _)| *value > 0.0)
         .map(|(value, text)| Limit { value, text: text.to_owned() });
+    // The record does not say which server was killed, so the line of one gets the kills only if there is no other.
+    let api_servers = all.memory.iter().filter(|line| line.name.starts_with("kube-apiserver"));
+    let shows_kills = level == Level::ApiServerMemory
+        && limit.is_some()
+        && api_servers.count() == 1
+        && shown.record.system != System::Conventional.name();
     Some(Readings::Level {
         unit,
         lines: lines.map(<[_]>::to_vec).collect(),
         is_stepped: false,
         limit,
+        kills: if shows_kills { memory_kills(shown, window) } else { Vec::new() },
     })
+}
+
+/// Returns the times in `window` at which a server was killed for lack of memory.
+pub(super) fn memory_kills(shown: &Shown<'_>, window: Window) -> Vec<f64> {
+    let times = shown.record.memory_kills.iter().map(|at| window.seconds(*at));
+    times.filter(|at| window.contains(*at)).collect()
 }
 
 /// Adds up rates at the times of the longest line. Each point of a rate covers the time since the one before it.

@@ -7,7 +7,7 @@ use kab_scenario::model::picture::{Period, TimelineForm, TimelineRow};
 use kab_verdict::Evaluation;
 use kab_verdict::axes::spaced;
 
-use super::readings::{Window, readings};
+use super::readings::{Window, memory_kills, readings};
 use super::{Form, Picture, Shown, names, shown};
 use crate::display::labels::cell_name;
 use crate::display::numbers::rough;
@@ -125,7 +125,7 @@ fn panel(evaluation: &Evaluation, form: &TimelineForm, shown: &Shown<'_>) -> Opt
         true => faults(evaluation, shown, window),
         false => named(&form.shade, true).collect(),
     };
-    periods.extend(memory_kills(shown, window));
+    periods.extend(kills(shown, window, &rows));
     periods.extend(named(&form.phases, false));
     (!rows.is_empty()).then(|| Panel {
         label: shown.setup.label.clone(),
@@ -137,11 +137,17 @@ fn panel(evaluation: &Evaluation, form: &TimelineForm, shown: &Shown<'_>) -> Opt
     })
 }
 
-fn memory_kills(shown: &Shown<'_>, window: Window) -> Option<NamedPeriod> {
-    let kills = shown.record.memory_kills.iter().map(|at| window.seconds(*at));
-    let times = kills.filter_map(|at| window.clip(at, at));
-    let times: Vec<_> = times.collect();
-    let label = format!("out of memory: {}", counted(times.len() as u64, "kill"));
+/// Returns the kills for lack of memory. They need no label if one of `rows` marks and counts them.
+fn kills(shown: &Shown<'_>, window: Window, rows: &[Row]) -> Option<NamedPeriod> {
+    let times = Vec::from_iter(memory_kills(shown, window).into_iter().map(|at| (at, at)));
+    let is_marked = rows
+        .iter()
+        .any(|row| matches!(&row.readings, Readings::Level { kills, .. } if !kills.is_empty()));
+    let label = if is_marked {
+        String::new()
+    } else {
+        format!("out of memory: {}", counted(times.len() as u64, "kill"))
+    };
     (!times.is_empty()).then_some(NamedPeriod { label, times, is_fault: true })
 }
 

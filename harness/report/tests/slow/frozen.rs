@@ -152,6 +152,12 @@ fn a_picture_draws_the_number_of_its_headline() {
 }
 
 #[test]
+fn the_memory_of_one_of_two_servers_is_not_marked_with_the_kills_of_both() {
+    let is_marked = |run| Picture::of(&evaluated(run)).unwrap().description().contains("× out of");
+    assert_eq!(["watch-storm", "rolling-restart-storm"].map(is_marked), [true, false]);
+}
+
+#[test]
 fn a_picture_has_a_cross_and_no_tick_if_a_later_claim_gives_the_title() {
     for run in ["design-bad-day", "design-bad-day-rolling"] {
         let picture = published_picture(run);

@@ -58,7 +58,15 @@ pub struct Row {
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum Readings {
     /// A metric, as a line for each time without a gap. A stepped one keeps each value until the next.
-    Level { unit: Unit, lines: Vec<Vec<(f64, f64)>>, is_stepped: bool, limit: Option<Limit> },
+    Level {
+        unit: Unit,
+        lines: Vec<Vec<(f64, f64)>>,
+        is_stepped: bool,
+        limit: Option<Limit>,
+        /// The times at which a server was killed for exceeding `limit`.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        kills: Vec<f64>,
+    },
     /// Requests by outcome. `words` name those without and with the harm.
     Requests { marks: Vec<Request>, counts: Vec<Count>, has_lanes: bool, words: [String; 2] },
     Latency {
@@ -220,8 +228,7 @@ impl Timeline {
                 }
                 // Rows that readers compare have one scale.
                 let peers: Vec<_> = rows().filter(|other| other.label == row.label).collect();
-                let band =
-                    y + 4.0..y + 4.0 + rows::height(&row.readings, &peers, self.panels.len());
+                let band = y + 4.0..y + 4.0 + rows::height(&row.readings, &peers, rows().count());
                 shade(&mut sheet, panel, &time, &band);
                 y = rows::draw(&mut sheet, &row.readings, &peers, &time, panel.length, &band) + 5.0;
             }
@@ -252,11 +259,15 @@ fn shade(sheet: &mut Sheet, panel: &Panel, time: &TimeAxis, band: &Range<f64>) {
     for period in &panel.periods {
         for (from, to) in &period.times {
             let (from, to) = (time.x(*from), time.x(*to));
-            sheet.background.push(match period.is_fault {
-                true if to - from < 2.0 => vertical(from, BAD),
-                true => Shape::Area([(from, band.start), (to, band.end)], BAD.mix(0.14)),
-                false => vertical(from, GRID),
-            });
+            if !period.is_fault {
+                sheet.background.push(vertical(from, GRID));
+            } else if to - from < 2.0 {
+                // Not in the background, so that the name of a limit avoids it.
+                sheet.shapes.push(vertical(from, BAD));
+            } else {
+                let corners = [(from, band.start), (to, band.end)];
+                sheet.background.push(Shape::Area(corners, BAD.mix(0.14)));
+            }
         }
     }
 }
@@ -271,7 +282,7 @@ fn period_labels(
 ) -> f64 {
     let mut lines: Vec<Vec<Range<f64>>> = Vec::new();
     let mut placed = Vec::new();
-    for period in periods {
+    for period in periods.iter().filter(|period| !period.label.is_empty()) {
         let bars: Vec<_> =
             period.times.iter().map(|(from, to)| (time.x(*from), time.x(*to))).collect();
         let from = bars.iter().map(|bar| bar.0).fold(f64::INFINITY, f64::min);

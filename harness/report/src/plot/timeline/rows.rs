@@ -8,6 +8,7 @@ use plotters::style::Color;
 use plotters::style::text_anchor::HPos;
 
 use super::{Certainty, Count, Readings, Request, Row, TimeAxis, Totals};
+use crate::display::numbers::counted;
 use crate::plot::scale::{Axis, rough_value};
 use crate::plot::sheet::{Shape, Sheet, Span};
 use crate::plot::{BAD, FIRST, GRID, INK, Limit, MUTED, OPEN, Paint};
@@ -19,6 +20,10 @@ const MAX_DOTS: usize = 80;
 pub(super) fn summary(readings: &Readings) -> Vec<Span> {
     match readings {
         Readings::Level { is_stepped: true, .. } => Vec::new(),
+        Readings::Level { kills, .. } if !kills.is_empty() => {
+            let kills = counted(kills.len() as u64, "kill");
+            vec![Span::bold(&format!("× out of memory: {kills}"), BAD)]
+        }
         Readings::Level { unit, lines, .. } => {
             let max = lines.iter().flatten().map(|point| point.1).fold(0.0, f64::max);
             // No upper bound, because the line of a long run leaves out readings.
@@ -77,12 +82,14 @@ const fn others(interval: &Count) -> [(u64, Paint); 3] {
     [(interval.harmed, BAD), (interval.unknown, OPEN), (interval.dropped, MUTED)]
 }
 
-pub(super) fn height(readings: &Readings, peers: &[&Row], panels: usize) -> f64 {
+/// `all_rows` counts the rows of all panels. The fewer they are, the more room a metric gets.
+pub(super) fn height(readings: &Readings, peers: &[&Row], all_rows: usize) -> f64 {
     match readings {
         Readings::Requests { marks, has_lanes: true, .. } => lanes(marks) * lane_height(peers),
         Readings::Requests { marks, .. } if !marks.is_empty() => 28.0,
         Readings::Requests { .. } | Readings::Level { is_stepped: true, .. } => 44.0,
-        _ if panels > 2 => 64.0,
+        _ if peers.len() > 2 && all_rows > 3 => 64.0,
+        _ if all_rows <= 2 => 128.0,
         _ => 96.0,
     }
 }
@@ -133,12 +140,16 @@ pub(super) fn draw(
             draw_marks(sheet, marks, time, base);
             return band.end;
         }
-        Readings::Level { unit, lines, is_stepped, limit } => {
+        Readings::Level { unit, lines, is_stepped, limit, kills } => {
             let axis = Axis::without_ticks(if *is_stepped { max } else { max * 1.05 });
             for line in lines {
                 let points =
                     line.iter().map(|(at, value)| (time.x(*at), axis.position(*value, &upwards)));
                 draw_level(sheet, points.collect(), *is_stepped);
+            }
+            if let Some(limit) = limit {
+                let y = axis.position(limit.value, &upwards);
+                kills.iter().for_each(|at| sheet.cross((time.x(*at), y), BAD, 6.0));
             }
             let ticks = limit.iter().map(|limit| limit.value).chain([0.0, max]);
             (axis, ticks.map(|value| (value, rough_value(value, *unit))).collect(), limit)

@@ -5,7 +5,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: budgets
-  title: The workload fits into etcd and the API server's memory, and recovers from a restart
+  title: "{parameter:objects} {parameter:noun} fit an API server with {parameter:memory}, also after a crash"
   summary: Do your objects, writes and watchers fit a control plane of your size, also after a crash?
 spec:
   question: >-
@@ -17,7 +17,7 @@ spec:
     each kill, and shares its cores with etcd and kab. kab writes the first objects directly into etcd.
   headline: { what: peak memory of the API server, value: server.memory.peak }
   picture:
-    shows: "{parameter:watchers} clients watch {parameter:objects} objects, while others send updates at {parameter:writes}. Then the only API server crashes, whose memory is {parameter:memory}."
+    shows: "{parameter:watchers} clients watch {parameter:objects} objects, while others send updates at {parameter:writes}. Then the only API server, which has {parameter:memory} of memory, crashes."
     note: A killed server starts again within 2 s. A kubelet would wait up to five minutes.
     setups: [{ label: The workload, says: "peak memory: {headline}; kills after the crash: {again.server.memory.kills}; watchers that stayed behind: {current.missing}" }]
     timeline:
@@ -38,6 +38,9 @@ spec:
       description: Stored objects, up to 1,000,000
       default: 3000
       sets: [steps.fill.seed.count]
+    noun:
+      description: What the report's title calls these objects
+      default: objects
     size:
       description: Size of the text in each object, up to 1MiB
       default: 2kB
@@ -142,7 +145,7 @@ spec:
   claims:
     - id: memory-suffices
       statement: Before the crash, the API server stays below its memory limit.
-      otherwise: Even before the crash, the API server runs out of memory.
+      otherwise: With {parameter:objects} {parameter:noun}, an API server with {parameter:memory} runs out of memory even before the crash.
       problem: refuted
       oneOutcome: The scenario runs one workload. `--set objects=COUNT` raises it.
       confirmed: server.memory.killsBeforeFault == 0 && write.ops.ok > 0
@@ -151,7 +154,7 @@ spec:
 
     - id: etcd-has-room
       statement: etcd's file stays below its quota.
-      otherwise: etcd's file reaches its quota.
+      otherwise: With {parameter:objects} {parameter:noun}, etcd's file reaches its quota of {parameter:quota}.
       problem: refuted
       confirmed: server.db.quotaUsed < 0.97
       refuted: server.db.quotaUsed >= 0.97
@@ -160,14 +163,14 @@ spec:
 
     - id: it-recovers
       statement: After the crash, all watchers are current again in time, and the API server stays below its memory limit.
-      otherwise: After the crash, some watchers are not current in time, or the API server runs out of memory.
+      otherwise: With {parameter:objects} {parameter:noun}, some watchers are not current in time after the crash, or an API server with {parameter:memory} runs out of memory.
       causes:
         - when: again.server.memory.kills == 0 && listen.timedOutLists > 0
-          statement: After the crash, LISTs exceed the API server's timeout of 60 s, so some watchers are not current in time.
+          statement: With {parameter:objects} {parameter:noun}, LISTs after the crash exceed the API server's timeout of 60 s, so some watchers are not current in time.
         - when: listen.timedOutLists > 0
-          statement: After the crash, LISTs exceed the API server's timeout of 60 s, and it also runs out of memory.
-        - { when: again.server.memory.kills > 0, statement: "After the crash, the API server runs out of memory." }
-        - { when: current.missing > 0, statement: "After the crash, some watchers stay behind, although the memory suffices." }
+          statement: With {parameter:objects} {parameter:noun}, LISTs after the crash exceed the timeout of 60 s, and an API server with {parameter:memory} runs out of memory.
+        - { when: again.server.memory.kills > 0, statement: "With {parameter:objects} {parameter:noun}, an API server with {parameter:memory} runs out of memory after a crash." }
+        - { when: current.missing > 0, statement: "With {parameter:objects} {parameter:noun}, some watchers stay behind after the crash, although the memory suffices." }
       problem: refuted
       confirmed: current.missing == 0 && again.server.memory.kills == 0 && watch.relists >= watch.watchers
       refuted: current.missing > 0 || again.server.memory.kills > 0
@@ -175,7 +178,7 @@ spec:
 
     - id: writes-in-time
       statement: Before the crash, 99 % of the updates succeed, and their p99 response time is at most 1 s.
-      otherwise: Before the crash, more than 1 % of the updates fail, or their p99 response time is more than 1 s.
+      otherwise: With {parameter:objects} {parameter:noun}, more than 1 % of the updates before the crash fail, or their p99 response time is more than 1 s.
       problem: refuted
       needs: [write.ops.scheduled >= 30, host.backgroundCores < 0.3, host.steal < 0.1]
       confirmed: >-

@@ -14,18 +14,18 @@ spec:
   parts:
     - title: Flat records with 4 GB
       run:
-        - { scenario: budgets, as: flat-4gb, repeat: 3, set: [objects=70000, size=134B, records=2, memory=4GB, before=11m, after=2m] }
-        - { scenario: budgets, as: flat-4gb-more, set: [objects=100000, size=134B, records=2, memory=4GB, before=30s, after=2m, advisory=true] }
+        - { scenario: budgets, as: flat-4gb, repeat: 3, set: [objects=70000, noun=flat records, size=134B, records=2, memory=4GB, before=11m, after=2m] }
+        - { scenario: budgets, as: flat-4gb-more, set: [objects=100000, noun=flat records, size=134B, records=2, memory=4GB, before=30s, after=2m, advisory=true] }
     - title: Orders with 4 GB
       run:
-        - { scenario: budgets, as: orders-4gb, repeat: 3, set: [objects=15000, size=1075B, records=47, memory=4GB, before=11m, after=2m] }
-        - { scenario: budgets, as: orders-4gb-more, set: [objects=22000, size=1075B, records=47, memory=4GB, before=30s, after=2m, advisory=true] }
+        - { scenario: budgets, as: orders-4gb, repeat: 3, set: [objects=15000, noun=orders, size=1075B, records=47, memory=4GB, before=11m, after=2m] }
+        - { scenario: budgets, as: orders-4gb-more, set: [objects=22000, noun=orders, size=1075B, records=47, memory=4GB, before=30s, after=2m, advisory=true] }
     - title: Flat records with 16 GB
       run:
-        - { scenario: budgets, as: flat-16gb, repeat: 3, set: [objects=300000, size=134B, records=2, memory=16GB, before=11m, after=4m] }
-        - { scenario: budgets, as: flat-16gb-more, set: [objects=450000, size=134B, records=2, memory=16GB, before=30s, after=5m, advisory=true] }
-        - { scenario: budgets, as: flat-16gb-more-streamed, set: [objects=450000, size=134B, records=2, memory=16GB, before=30s, after=5m, relist=stream, advisory=true] }
+        - { scenario: budgets, as: flat-16gb, repeat: 3, set: [objects=300000, noun=flat records, size=134B, records=2, memory=16GB, before=11m, after=4m] }
+        - { scenario: budgets, as: flat-16gb-more, set: [objects=450000, noun=flat records, size=134B, records=2, memory=16GB, before=30s, after=5m, advisory=true] }
+        - { scenario: budgets, as: flat-16gb-more-streamed, set: [objects=450000, noun=flat records with streamed lists, size=134B, records=2, memory=16GB, before=30s, after=5m, relist=stream, advisory=true] }
     - title: Orders with 16 GB
       run:
-        - { scenario: budgets, as: orders-16gb, repeat: 3, set: [objects=70000, size=1075B, records=47, memory=16GB, before=11m, after=3m] }
-        - { scenario: budgets, as: orders-16gb-more, set: [objects=100000, size=1075B, records=47, memory=16GB, before=30s, after=3m, advisory=true] }
+        - { scenario: budgets, as: orders-16gb, repeat: 3, set: [objects=70000, noun=orders, size=1075B, records=47, memory=16GB, before=11m, after=3m] }
+        - { scenario: budgets, as: orders-16gb-more, set: [objects=100000, noun=orders, size=1075B, records=47, memory=16GB, before=30s, after=3m, advisory=true] }

@@ -14,11 +14,11 @@ spec:
   parts:
     - title: A flat record with one short text
       run:
-        - { scenario: budgets, as: budgets-flat, repeat: 3, set: [objects=54000, size=134B, records=2, before=11m, after=2m] }
-        - { scenario: budgets, as: budgets-flat-tripled, set: [objects=162000, size=134B, records=2, before=30s, after=2m, advisory=true] }
-        - { scenario: budgets, as: budgets-flat-streamed, repeat: 3, set: [objects=162000, size=134B, records=2, before=30s, after=6m, relist=stream] }
+        - { scenario: budgets, as: budgets-flat, repeat: 3, set: [objects=54000, noun=flat records, size=134B, records=2, before=11m, after=2m] }
+        - { scenario: budgets, as: budgets-flat-tripled, set: [objects=162000, noun=flat records, size=134B, records=2, before=30s, after=2m, advisory=true] }
+        - { scenario: budgets, as: budgets-flat-streamed, repeat: 3, set: [objects=162000, noun=flat records with streamed lists, size=134B, records=2, before=30s, after=6m, relist=stream] }
     - title: An order with 20 lines
       run:
-        - { scenario: budgets, as: budgets-orders, repeat: 3, set: [objects=9000, size=1075B, records=47, before=11m, after=2m] }
-        - { scenario: budgets, as: budgets-orders-tripled, set: [objects=27000, size=1075B, records=47, before=30s, after=2m, advisory=true] }
-        - { scenario: budgets, as: budgets-orders-streamed, repeat: 3, set: [objects=27000, size=1075B, records=47, before=30s, after=4m, relist=stream] }
+        - { scenario: budgets, as: budgets-orders, repeat: 3, set: [objects=9000, noun=orders, size=1075B, records=47, before=11m, after=2m] }
+        - { scenario: budgets, as: budgets-orders-tripled, set: [objects=27000, noun=orders, size=1075B, records=47, before=30s, after=2m, advisory=true] }
+        - { scenario: budgets, as: budgets-orders-streamed, repeat: 3, set: [objects=27000, noun=orders with streamed lists, size=1075B, records=47, before=30s, after=4m, relist=stream] }

@@ -16,8 +16,8 @@ const NAMES: [(&str, &str); 2] = [
     ("{entity:plural}", "/spec/entity/manifest/spec/names/plural"),
 ];
 
-/// Replaces each `{parameter:NAME}` with a double: a count, bytes, a rate per second, or seconds. The sentence of
-/// the picture gets the value as it was written.
+/// Replaces each `{parameter:NAME}` with a double: a count, bytes, a rate per second, or seconds. A sentence
+/// gets the value as it was written.
 pub fn fill_parameters(root: &mut Node, arguments: &[String]) -> Vec<Problem> {
     let parameters = root.at("/spec/parameters").map(|found| found.node.entries().to_vec());
     let mut problems = Vec::new();
@@ -28,9 +28,7 @@ pub fn fill_parameters(root: &mut Node, arguments: &[String]) -> Vec<Problem> {
         let argument = arguments.iter().rfind(|argument| argument.starts_with(&assignment));
         let given = argument.and_then(|argument| path::parse(argument).ok());
         let value = given.as_ref().map_or(default, |(_, value)| value);
-        if let Some(sentence) = root.at_mut("/spec/picture/shows") {
-            replace(sentence, &reference, &as_written(value));
-        }
+        fill_sentences(root, &reference, &as_written(value));
         let mut expressions = EXPRESSIONS.iter().filter_map(|pointer| root.at(pointer));
         if !expressions.any(|found| mentions(found.node, &reference)) {
             continue;
@@ -48,13 +46,50 @@ pub fn fill_parameters(root: &mut Node, arguments: &[String]) -> Vec<Problem> {
     problems
 }
 
+/// Fills in the title, the sentence of the picture, and the sentences of the claims, any of which can head a report.
+fn fill_sentences(root: &mut Node, reference: &str, text: &str) {
+    for pointer in ["/metadata/title", "/spec/picture/shows"] {
+        if let Some(sentence) = root.at_mut(pointer) {
+            replace(sentence, reference, text);
+        }
+    }
+    if let Some(claims) = root.at_mut("/spec/claims") {
+        fill_statements(claims, reference, text);
+    }
+}
+
+fn fill_statements(node: &mut Node, reference: &str, text: &str) {
+    match &mut node.data {
+        Data::List(items) => {
+            items.iter_mut().for_each(|item| fill_statements(item, reference, text));
+        }
+        Data::Map(entries) => {
+            for (key, value) in entries {
+                if key.name == "statement" || key.name == "otherwise" {
+                    replace(value, reference, text);
+                } else {
+                    fill_statements(value, reference, text);
+                }
+            }
+        }
+        _ => {}
+    }
+}
+
 fn as_written(value: &Node) -> String {
     let json = value.to_json();
     match (value.text(), json.as_u64()) {
-        (Some(text), _) => text.to_owned(),
+        (Some(text), _) => spaced_size(text).unwrap_or_else(|| text.to_owned()),
         (None, Some(count)) => grouped(count),
         (None, None) => json.to_string(),
     }
+}
+
+/// Turns `4000MB` into `4,000 MB`. Returns `None` if `text` is not a whole number with a unit of bytes.
+fn spaced_size(text: &str) -> Option<String> {
+    text.parse::<Bytes>().ok()?;
+    let (amount, unit) = text.split_at(text.find(char::is_alphabetic)?);
+    Some(format!("{} {unit}", grouped(amount.parse().ok()?)))
 }
 
 /// Reads `value` in the unit of `default`.
@@ -144,6 +179,22 @@ mod tests {
         let changed = confirmed(&["room=1GB", "rate=30/m", "room=2MB"]).unwrap();
         assert_eq!(changed, "double(s.ops.ok) * 0.5 < 2000000.0");
         assert!(confirmed(&["room=2/s"]).unwrap_err().contains("\"2/s\" is not"));
+    }
+
+    #[test]
+    fn the_title_and_the_sentences_of_claims_name_a_parameter_as_text() {
+        let sets = ["objects=9000", "noun=orders", "memory=4000MB"].map(str::to_owned);
+        let scenario = load("budgets", &sets).unwrap().scenario;
+        let title = scenario.metadata.title.unwrap();
+        assert!(title.starts_with("9,000 orders fit an API server with 4,000 MB"), "{title}");
+        let claims = serde_json::to_string(&scenario.spec.claims).unwrap();
+        assert!(claims.contains("With 9,000 orders, ") && !claims.contains("9000.0"), "{claims}");
+    }
+
+    #[test]
+    fn only_a_size_gets_a_space() {
+        let spaced = ["16GiB", "5/s", "11m", "2 orders"].map(super::spaced_size);
+        assert_eq!(spaced, [Some("16 GiB".to_owned()), None, None, None]);
     }
 
     #[test]

@@ -120,7 +120,7 @@ pub struct Metadata {
     pub summary: String,
     /// The finding, as the heading of reports: a sentence that is true if the first claim is
     /// confirmed. A title with `{ratio}`, which is the baseline's headline number divided by that of Kubernetes, heads
-    /// every run that has both numbers.
+    /// every run that has both numbers. It can name a value as `{parameter:NAME}`, and so can the sentences of claims.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub title: Option<String>,

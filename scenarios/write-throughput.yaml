@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: write-throughput
-  title: The backend cannot handle 100 creates per second
+  title: Within the same latency objective, PostgreSQL and NATS accept about {ratio} times as many writes per second as Kubernetes
   summary: How does the highest write rate compare with PostgreSQL's on the same machine?
 spec:
   risk: write-throughput
@@ -23,7 +23,7 @@ spec:
   impact: delay
   affects: { when: the application writes hundreds of objects per second }
   headline:
-    what: highest rate of creates that meets the latency objective for 6 s (a problem only below 100/s)
+    what: highest rate of creates that meets the latency objective for 6 s
     value: creates.capacity.passed
   picture:
     shows: Clients create objects of 1 KiB through the gateway, and kab raises their rate every 6 s until the p99 reaches 1 s.
@@ -34,7 +34,7 @@ spec:
       - { label: "Kubernetes, original design", in: naive }
       - { label: "Kubernetes, hardened", in: hardened }
       - { label: PostgreSQL and NATS, in: conventional }
-    curve: { x: creates per second, y: "Response time, p99", search: creates, limit: 1s }
+    bars: [{ label: Highest rate of creates with a p99 below 1 s, value: creates.capacity.passed }]
   tier: nightly
   systems: [naive, hardened, conventional]
 

@@ -24,6 +24,9 @@ spec:
             - toleratedExits=[apiserver]
             - "steps.creates.search.rate={from: 50/s, upTo: 6400/s, resolution: 0.3}"
             - >-
+              picture.setups=[{label: etcd, where: {datastore: etcd}}, {label: kine on SQLite, where: {datastore: sqlite}},
+              {label: kine on PostgreSQL, where: {datastore: postgres}}, {label: kine on NATS, where: {datastore: nats}}]
+            - >-
               question=How many objects/s can an application create through its gateway before P99 response time
               reaches 1 s or a write fails? Each create also passes a webhook and a ResourceQuota. Each rate runs once,
               for 6 s, so the limit varies between runs. The search is coarser than in the nightly suite.

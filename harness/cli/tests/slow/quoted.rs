@@ -134,7 +134,7 @@ fn the_article_quotes_the_lead_with_delivery_of_the_benchmark() {
 #[test]
 fn the_answer_quotes_the_published_rate_of_creates() {
     let report = read("reports/published/write-throughput/report.md");
-    let (_, headline) = report.split_once("(a problem only below 100/s): **").unwrap();
+    let (_, headline) = report.split_once("latency objective for 6 s: **").unwrap();
     let (rate, _) = headline.split_once("/s").unwrap();
     let words = format!("accepted {rate} creates per second");
     assert!(read("README.md").contains(&words), "the answer in needs.yaml must say {words:?}");

@@ -4,8 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use kab_evidence::record::{CellRecord, Tally, Verdict};
-use kab_scenario::model::Datastore;
+use kab_evidence::record::{CellRecord, RunRecord, Tally, Verdict};
+use kab_scenario::catalogue::is_built_in;
+use kab_scenario::model::{Datastore, Parameter, System};
 use kab_verdict::axes::{Axes, axes};
 use kab_verdict::experiment::Class;
 use kab_verdict::tone::{Tone, truth};
@@ -22,6 +23,21 @@ pub fn system(id: &str) -> &str {
         "bare" => "Kubernetes API, used directly",
         other => other,
     }
+}
+
+/// Shortens the original design in `name` to "Kubernetes" if a built-in scenario runs no other design. Such a scenario
+/// needs some CRD, and its finding is not about the defects of that design. A user who chose the system still sees its name.
+pub(crate) fn without_only_design(name: &str, record: &RunRecord) -> String {
+    let original = System::Naive.name();
+    let has_other_design = record
+        .cells
+        .iter()
+        .any(|cell| cell.system != original && cell.system != System::Conventional.name());
+    let is_chosen = Parameter::given("systems", &record.scenario.set).is_some();
+    if has_other_design || is_chosen || !is_built_in(&record.scenario.name) {
+        return name.to_owned();
+    }
+    name.replace(system(original), "Kubernetes")
 }
 
 /// Returns `etcd`, or a name such as `kine on PostgreSQL`. Without "kine", readers take a fault of kine for one of the
@@ -71,6 +87,9 @@ impl Status {
     /// For a repeated run without a problem, whose rounds gave different verdicts.
     pub const DISAGREEMENT: Self =
         Self { tone: Tone::Neutral, sign: "~", words: "rounds disagree" };
+
+    /// For a run without a problem, whose title compares two systems.
+    pub const COMPARISON: Self = Self { tone: Tone::Neutral, sign: "•", words: "comparison" };
 
     /// Takes the tick from good news that only some rounds gave.
     pub const fn unless_varying(self, varies: Option<Tally>) -> Self {
@@ -150,7 +169,7 @@ pub const fn class(class: Class) -> (&'static str, &'static str) {
         }
         Class::TradeOff => (
             "trade-off",
-            "each remedy that worked gives up the requirement, or is not fit for production",
+            "each remedy that worked solves only a part of the problem, or has a serious drawback",
         ),
         Class::Avoidable => ("avoidable", "a measured remedy removes the problem, or reduces it"),
         Class::Shared => ("shared", "PostgreSQL and NATS have the problem, too"),

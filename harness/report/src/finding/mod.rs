@@ -11,7 +11,7 @@ mod tested_range;
 
 use std::cmp::Ordering;
 
-use kab_evidence::record::Verdict;
+use kab_evidence::record::{RunRecord, Verdict};
 use kab_scenario::model::{Affects, Impact, Source, System};
 use kab_verdict::axes::{Axes, amount, axes, longest, sentence};
 use kab_verdict::experiment::{Class, KUBERNETES};
@@ -31,11 +31,16 @@ use crate::display::numbers::{bound_words, rough, with_extremes};
 use crate::display::prose::{Prose, prose};
 use crate::display::thresholds;
 
+/// In a title, the baseline's headline number divided by that of Kubernetes.
+const RATIO: &str = "{ratio}";
+
 /// The main result of a run, formatted for display.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Finding {
     /// States the result, so it depends on the verdict.
     pub title: Prose,
+    /// Whether the title states the ratio between the baseline and Kubernetes, which is true of either verdict.
+    pub is_comparison: bool,
     pub status: Status,
     /// The verdict in words, such as "Problem found".
     pub verdict: String,
@@ -105,6 +110,7 @@ impl Finding {
         let status = Status { sign: "•", words: "limit found", ..Status::of(Tone::Neutral) };
         Some(Self {
             title: prose(&format!("{}: {meet} meet the objective", sentence(&first.what))),
+            is_comparison: false,
             verdict: if is_found { "Limit found" } else { "No limit found" }.to_owned(),
             status,
             extent: Vec::new(),
@@ -158,10 +164,12 @@ impl Finding {
             (Tone::Neutral, Verdict::Refuted) => (own, "Refuted"),
             (Tone::Neutral, Verdict::Inconclusive) => (own, "Not decided"),
         };
+        let comparison = comparison(risk, lead);
         Some(Self {
+            is_comparison: comparison.is_some() && status != Status::UNEXPECTED,
             title: match &risk.unexpected {
                 Some(unexpected) if status == Status::UNEXPECTED => prose(unexpected),
-                _ => title(risk, lead),
+                _ => comparison.unwrap_or_else(|| title(risk, lead)),
             },
             status,
             verdict: labels::with_tally(verdict, lead.varies),
@@ -190,6 +198,25 @@ impl Finding {
             let rest = measured_in.trim_start_matches(labels::system(System::Bare.name()));
             *measured_in = rest.trim_start_matches("; ").trim_start_matches(", but ").to_owned();
         }
+    }
+
+    /// Applies [`labels::without_only_design`] to each name.
+    pub fn omit_only_design(&mut self, record: &RunRecord) {
+        let names = (self.number.iter_mut().map(|number| &mut number.measured_in))
+            .chain(self.systems.iter_mut().map(|row| &mut row.system))
+            .chain(self.arms.iter_mut().map(|arm| &mut arm.name));
+        for name in names {
+            *name = labels::without_only_design(name, record);
+        }
+    }
+
+    /// Returns the status and the words below the title of a report. "No problem found" would read as a verdict on a
+    /// comparison, although it is that of a claim about something else.
+    pub fn badge(&self) -> (Status, &str) {
+        if self.is_comparison && self.status.tone == Tone::Good {
+            return (Status::COMPARISON, "Comparison");
+        }
+        (self.status, &self.verdict)
     }
 
     /// Returns true if the problem affects applications that store personal data.
@@ -277,26 +304,27 @@ fn baseline_ratio(risk: &Risk, lead: &SystemFinding) -> Option<Ratio> {
     Ratio::of(number(baseline)?, number(lead)?)
 }
 
-/// Returns the scenario's title, or its opposite if the run refuted it. A title with a ratio is true of either verdict.
-fn title(risk: &Risk, lead: &SystemFinding) -> Prose {
-    const RATIO: &str = "{ratio}";
+/// Returns the scenario's title with its ratio, if it asks for one and the run has both numbers.
+fn comparison(risk: &Risk, lead: &SystemFinding) -> Option<Prose> {
     const AT_LEAST: &str = "at least {ratio}";
-    if let Some(title) = risk.title.as_ref().filter(|title| title.contains(RATIO))
-        && let Some(ratio) = baseline_ratio(risk, lead)
-    {
-        let decimals = usize::from(ratio.median < 3.0);
-        let mut median = ratio.median;
-        if title.contains(AT_LEAST) {
-            let scale = if decimals == 0 { 1.0 } else { 10.0 };
-            median = (median * scale + 1e-9).floor() / scale;
-        }
-        let text = format!("{}{median:.decimals$}", bound_words(&ratio));
-        let title = match ratio.bound {
-            Some(_) => title.replace("about {ratio}", RATIO).replace(AT_LEAST, RATIO),
-            None => title.clone(),
-        };
-        return prose(&title.replace(RATIO, &text));
+    let title = risk.title.as_ref().filter(|title| title.contains(RATIO))?;
+    let ratio = baseline_ratio(risk, lead)?;
+    let decimals = usize::from(ratio.median < 3.0);
+    let mut median = ratio.median;
+    if title.contains(AT_LEAST) {
+        let scale = if decimals == 0 { 1.0 } else { 10.0 };
+        median = (median * scale + 1e-9).floor() / scale;
     }
+    let text = format!("{}{median:.decimals$}", bound_words(&ratio));
+    let title = match ratio.bound {
+        Some(_) => title.replace("about {ratio}", RATIO).replace(AT_LEAST, RATIO),
+        None => title.clone(),
+    };
+    Some(prose(&title.replace(RATIO, &text)))
+}
+
+/// Returns the scenario's title, or its opposite if the run refuted it.
+fn title(risk: &Risk, lead: &SystemFinding) -> Prose {
     let title = match &lead.statement {
         Some(own) => labels::sentence(own, lead.otherwise.as_deref(), lead.tone, lead.verdict),
         None => {

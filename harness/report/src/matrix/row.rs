@@ -224,6 +224,7 @@ impl Row {
         row.risk_group = row.risk.as_ref().map(|_| RiskGroup::of(verdicts));
         row.impact = risk.impact;
         row.finding = Finding::of(risk, thresholds, Judged::worst(&row.judged));
+        row.finding.iter_mut().for_each(|finding| finding.omit_only_design(record));
         if !row.bugs.is_empty() {
             row.finding.iter_mut().for_each(Finding::omit_system);
         }

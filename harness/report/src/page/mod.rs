@@ -15,6 +15,7 @@ mod operations;
 mod operator_bugs;
 mod reproduce;
 mod rounds;
+mod runbook;
 mod search;
 mod servers;
 mod step_errors;
@@ -22,6 +23,8 @@ mod step_results;
 mod systems;
 mod watch;
 mod widgets;
+
+use std::path::Path;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::kinds::StepVerb;
@@ -37,6 +40,7 @@ pub use events::EventRow;
 pub use load::LoadSection;
 pub use operator_bugs::OperatorBugs;
 pub use rounds::{RoundsSection, round_result};
+pub use runbook::RunbookLink;
 pub use search::SearchSection;
 pub use servers::ServerSection;
 pub use systems::SystemsSection;
@@ -52,11 +56,15 @@ use crate::needs::NeedResult;
 use crate::picture::Picture;
 use crate::{plot, register};
 
-/// The file of a timeline or a curve that leads the report.
+/// The file of the drawing that leads the report.
 pub(crate) const PICTURE_FILE: &str = "finding.svg";
 
 /// Marks the data of a published run. Unlike other notes, it is one of the page's reservations.
 pub(crate) const OUTDATED_NOTE: &str = "The steps or settings of this scenario have changed since this run. The page shows the scenario as it ran.";
+
+/// Stands for the list of settings in the head of a published page.
+const OTHER_SETTINGS: &str =
+    "This run changed some defaults of the scenario. The notes below list them.";
 
 /// All sections of a run's report.
 #[derive(Debug, Clone, PartialEq)]
@@ -81,6 +89,8 @@ pub struct Page {
     pub severity: Option<&'static str>,
     /// How you see that risk coming. Only built-in scenarios have it.
     pub warning_sign: Option<Prose>,
+    /// The page of the manual that says how to end the outage.
+    pub runbook: Option<RunbookLink>,
     /// The rows of the table of needs that this run decides, with all their limits. Only published pages have them.
     pub needs: Vec<NeedResult>,
     /// The rows of the table of backends that come from this run. Only published pages have them.
@@ -187,8 +197,11 @@ impl Page {
         let finding = evaluation.risk.as_ref();
         let mut finding = finding
             .and_then(|risk| Finding::of(risk, &evaluation.thresholds, evaluation.judgement()));
-        if evaluation.tests_operator {
-            finding.iter_mut().for_each(Finding::omit_system);
+        if let Some(finding) = &mut finding {
+            finding.omit_only_design(record);
+            if evaluation.tests_operator {
+                finding.omit_system();
+            }
         }
         let known_cases = evaluation.risk.iter().flat_map(|risk| &risk.evidence);
         let reservations = match evaluation.rounds.is_empty() {
@@ -221,6 +234,7 @@ impl Page {
                 .and_then(|risk| risk.severity)
                 .map(register::severity_name),
             warning_sign: register::warning(&record.scenario.name),
+            runbook: RunbookLink::of(&record.scenario.name),
             needs: Vec::new(),
             backends: None,
             finding,
@@ -276,6 +290,23 @@ impl Page {
             limitations: method::limitations(evaluation),
             rendered_by: env!("CARGO_PKG_VERSION"),
         }
+    }
+
+    /// Builds the page that is published in a subfolder of `pages`. Its reader has not typed the settings, so they go
+    /// from the head to the notes.
+    pub(crate) fn published(evaluation: &Evaluation, pages: &Path) -> Self {
+        let mut page = Self { in_suite: true, ..Self::of(evaluation) };
+        if let Some(runbook) = &mut page.runbook {
+            runbook.link_from(pages);
+        }
+        if let Some(changes) = reproduce::changes(&evaluation.record) {
+            let changes = prose(&changes);
+            for reservation in page.reservations.iter_mut().filter(|text| **text == changes) {
+                *reservation = prose(OTHER_SETTINGS);
+            }
+            page.notes.insert(0, unmarked(&changes));
+        }
+        page
     }
 
     fn has_neutral_verdict(&self) -> bool {

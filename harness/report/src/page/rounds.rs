@@ -116,19 +116,29 @@ fn differences(round: &RunRecord, typical: &RunRecord) -> Vec<String> {
 
 fn setup(evaluation: &Evaluation, id: &str) -> String {
     let cell = evaluation.record.cells.iter().find(|cell| cell.id == id);
-    cell.map_or_else(|| id.to_owned(), cell_name)
+    let name = cell.map_or_else(|| id.to_owned(), cell_name);
+    labels::without_only_design(&name, &evaluation.record)
 }
 
 fn endings(evaluation: &Evaluation) -> Table {
-    let mut table = Table::new("Rounds", &["", "result", "first system", "commit of kab"]);
+    // The order matters only if there are several systems.
+    let has_order =
+        ordered::unique(evaluation.record.cells.iter().map(|cell| &cell.system)).len() > 1;
+    let mut heads = vec!["", "result", "commit of kab"];
+    if has_order {
+        heads.insert(2, "first system");
+    }
+    let mut table = Table::new("Rounds", &heads);
     for (round, number) in evaluation.rounds.iter().zip(1..) {
         let record = round.as_ref().map(|round| &round.record);
         let first = record.and_then(|record| record.cells.first());
-        let cells = vec![
+        let mut cells = vec![
             round.as_ref().map_or_else(|| "No report".to_owned(), round_result),
-            or_no_data(first.map(|cell| labels::system(&cell.system))),
             or_no_data(record.and_then(|record| record.kab_commit.as_ref())),
         ];
+        if has_order {
+            cells.insert(1, or_no_data(first.map(|cell| labels::system(&cell.system))));
+        }
         table.row(format!("Round {number}"), cells);
     }
     table

@@ -254,7 +254,7 @@ impl Publication {
         let evaluated = parallel::map(runs, |(name, mut data)| {
             data.round_charts();
             let evaluation = data.evaluated_by(&evaluate);
-            let page = Page { in_suite: true, ..Page::of(&evaluation) };
+            let page = Page::published(&evaluation, to);
             let report = report_of(&evaluation, page.picture.as_ref());
             (data.files(), page, report, data.results(&name, evaluation))
         });

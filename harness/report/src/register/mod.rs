@@ -41,6 +41,17 @@ pub struct Register {
     alternatives: Vec<Alternative>,
     /// The warning signs of single scenarios, if they differ from those of their row, or have none.
     pub warnings: BTreeMap<String, String>,
+    pub runbooks: Vec<Runbook>,
+}
+
+/// A page of the manual with the commands that end an outage.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Runbook {
+    pub title: String,
+    pub file: String,
+    /// The scenarios whose reports link to it.
+    pub runs: Vec<String>,
 }
 
 #[derive(Debug, Deserialize)]

@@ -253,3 +253,11 @@ warnings:
   update-rate-limit: Alert `EtcdFillingFast`; checks `old-versions` and `rewrites`.
   webhook-failures: Alert `WebhookFailing`; check `admission-webhooks`.
   webhook-on-a-drained-node: Check `webhook-replicas`.
+
+runbooks:
+  - title: etcd is full
+    file: docs/etcd-full.md
+    runs: [etcd-quota-brownout, revision-growth, update-rate-limit, own-api-server]
+  - title: The API server was OOM-killed
+    file: docs/oom-killed.md
+    runs: [watch-storm, rolling-restart-storm, memory-crash-loop, threshold-storm]

@@ -8,6 +8,8 @@ use kab_report::page::Page;
 use kab_report::picture::Picture;
 use kab_report::publish::{Publication, RunData};
 use kab_scenario::model::System;
+use kab_verdict::Evaluation;
+use kab_verdict::tone::Tone;
 
 /// The data of two published suites, at commit ba0ff9a8.
 pub(crate) const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/frozen");
@@ -84,6 +86,89 @@ fn a_title_has_its_ratio_only_if_both_systems_ran() {
     assert!(Page::of(&evaluation).title().starts_with("For 6 s, the backend handles"));
 }
 
+fn evaluated(run: &str) -> Evaluation {
+    let data = RunData::read(&Path::new(DATA).join("published").join(run)).unwrap().unwrap();
+    data.evaluated_by(kab_verdict::reevaluate)
+}
+
+/// Returns the Markdown and the HTML of a published run, each split before the section of its claims.
+fn head_and_rest(run: &str) -> [(String, String); 2] {
+    ["report.md", "report.html"].map(|file| {
+        let page = fs::read_to_string(PAGES.join("published").join(run).join(file)).unwrap();
+        let (head, rest) = page.split_once("What was tested").unwrap();
+        (head.to_owned(), rest.to_owned())
+    })
+}
+
+#[test]
+fn a_comparison_has_no_verdict_unless_the_run_found_a_problem() {
+    let badge =
+        |evaluation: &Evaluation| Page::of(evaluation).finding.unwrap().badge().1.to_owned();
+    let mut evaluation = evaluated("write-throughput");
+    evaluation.risk.as_mut().unwrap().title = Some("It is slow".to_owned());
+    assert_eq!(badge(&evaluation), "No problem found");
+    evaluation.risk.as_mut().unwrap().title = Some("{ratio} times as fast".to_owned());
+    assert_eq!(badge(&evaluation), "Comparison");
+    let risk = evaluation.risk.as_mut().unwrap();
+    risk.systems.values_mut().for_each(|system| system.tone = Tone::Bad);
+    risk.systems.values_mut().for_each(|system| system.cells[0].tone = Tone::Bad);
+    assert_eq!(badge(&evaluation), "Problem found");
+}
+
+#[test]
+fn the_original_design_is_named_only_beside_another_or_if_the_user_chose_it() {
+    let is_named = |evaluation: &Evaluation| {
+        format!("{:?}", Page::of(evaluation).finding).contains("original design")
+    };
+    let alone = evaluated("watch-fan-out");
+    assert!(!is_named(&alone) && is_named(&evaluated("three-backends")));
+    let mut chosen = alone.clone();
+    chosen.record.scenario.set.push("systems=[naive]".to_owned());
+    let mut own_scenario = alone;
+    own_scenario.record.scenario.name = "mine".to_owned();
+    assert!(is_named(&chosen) && is_named(&own_scenario));
+}
+
+#[test]
+fn the_answer_to_a_need_follows_the_claims() {
+    for (head, rest) in head_and_rest("write-throughput") {
+        assert!(!head.contains("If you need") && rest.contains("If you need"));
+    }
+    assert!(!says("published/cost-of-objects/report.md", "What follows from"));
+}
+
+#[test]
+fn a_published_head_says_that_settings_changed_and_the_notes_list_them() {
+    for (head, rest) in head_and_rest("design-size-replicated") {
+        assert!(head.contains("changed some defaults") && !head.contains("members=3"), "{head}");
+        assert!(rest.contains("replaced defaults with --set: cluster.etcd.members=3"));
+    }
+    for (head, _) in head_and_rest("watch-storm") {
+        assert!(!head.contains("changed some defaults"));
+    }
+}
+
+#[test]
+fn only_the_report_of_an_outage_with_a_runbook_names_it() {
+    for (run, file) in [("watch-storm", "oom-killed.md"), ("etcd-quota-brownout", "etcd-full.md")] {
+        for (head, _) in head_and_rest(run) {
+            assert!(head.contains("follow the runbook") && head.contains(file), "{run}");
+        }
+    }
+    assert!(!says("published/no-transactions/report.md", "runbook"));
+}
+
+#[test]
+fn the_rounds_name_their_first_system_only_if_there_are_several() {
+    let is_named = |evaluation: &Evaluation| {
+        format!("{:?}", Page::of(evaluation).rounds.unwrap().results).contains("first system")
+    };
+    let mut evaluation = evaluated("three-backends");
+    assert!(is_named(&evaluation));
+    evaluation.record.cells.iter_mut().for_each(|cell| cell.system = "hardened".to_owned());
+    assert!(!is_named(&evaluation));
+}
+
 #[test]
 fn the_details_of_repeated_runs_are_from_the_round_with_the_most_medians() {
     let data = RunData::read(&Path::new(DATA).join("published/write-throughput")).unwrap().unwrap();
@@ -142,8 +227,8 @@ fn published_picture(run: &str) -> String {
 #[test]
 fn a_picture_draws_the_number_of_its_headline() {
     for (run, headline, drawn) in [
-        ("uniqueness-race", "18 of 300", "18 duplicates"),
-        ("watch-is-not-a-log", "30 of 50", "30 never delivered"),
+        ("uniqueness-race", "18 of 300", "✗ 18 of 300"),
+        ("watch-is-not-a-log", "30 of 50", "✗ 30 of 50"),
         ("etcd-quota-brownout", "10 of 10", "× 10 failed"),
     ] {
         let picture = published_picture(run);

@@ -51,13 +51,8 @@ fn notes_on_verdict(out: &mut String, page: &Page) -> std::fmt::Result {
 
 /// Writes the title, the verdict, the workload and the headline number.
 fn title(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
-    writeln!(
-        out,
-        "# {}\n\n**{} {}**",
-        escape_prose(&found.title),
-        found.status.sign,
-        found.verdict
-    )?;
+    let (status, verdict) = found.badge();
+    writeln!(out, "# {}\n\n**{} {verdict}**", escape_prose(&found.title), status.sign)?;
     writeln!(out, "\n{}", escape_prose(&page.workload))?;
     if let Some(number) = &found.number {
         let contrast = number.contrast.as_ref().map(|text| format!("; {text}")).unwrap_or_default();
@@ -132,6 +127,13 @@ fn advice(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
     if let Some(mitigation) = &found.mitigation {
         writeln!(out, "\n**What to do.** {}", escape_prose(mitigation))?;
     }
+    if let Some(runbook) = &page.runbook {
+        let name = match &runbook.address {
+            Some(address) => format!("[{}]({address})", runbook.title),
+            None => format!("`{}` in kab's repository", runbook.file),
+        };
+        writeln!(out, "\n**If it has happened,** follow the runbook {name}.")?;
+    }
     if !found.arms.is_empty() {
         writeln!(out, "\n| {} | Result | |\n|---|---:|---|", escape(found.what()))?;
         for arm in &found.arms {
@@ -150,6 +152,23 @@ fn advice(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
             writeln!(out, "| {system} | {} {} |{number}", status.sign, row.verdict)?;
         }
     }
+    if let Some((name, meaning)) = found.class_words() {
+        writeln!(out, "\nClass: **{name}** ({meaning}).")?;
+    }
+    if let Some(source) = &found.documented {
+        writeln!(out, "\nDocumented: [{}]({}).", escape(&source.says), source.url)?;
+    }
+    if let Some(scenario) = &found.part_of {
+        writeln!(out, "\nSame cause as {}.", escape(scenario))?;
+    }
+    Ok(())
+}
+
+/// Writes the rows of the table of needs. They weigh several runs, so beside this run's verdict they would read as a second one.
+pub(super) fn needs(out: &mut String, page: &Page) -> std::fmt::Result {
+    if !page.needs.is_empty() {
+        writeln!(out, "\n## What follows from this and other runs")?;
+    }
     for need in &page.needs {
         let [short, label, sentence, baseline] =
             [need.short, need.label, &need.sentence, &need.baseline_text].map(escape);
@@ -159,15 +178,6 @@ fn advice(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
             out,
             "\nIf you need {short}: **{label}.** {sentence} PostgreSQL and NATS: {baseline}.{links}"
         )?;
-    }
-    if let Some((name, meaning)) = found.class_words() {
-        writeln!(out, "\nClass: **{name}** ({meaning}).")?;
-    }
-    if let Some(source) = &found.documented {
-        writeln!(out, "\nDocumented: [{}]({}).", escape(&source.says), source.url)?;
-    }
-    if let Some(scenario) = &found.part_of {
-        writeln!(out, "\nSame cause as {}.", escape(scenario))?;
     }
     Ok(())
 }

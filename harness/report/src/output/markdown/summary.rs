@@ -51,6 +51,8 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
         card(out, control, &control.outcomes)?;
     }
 
+    finding::needs(out, page)?;
+
     writeln!(out, "\n## Conditions and limits\n\n{}", escape(&page.fidelity))?;
     finding::caveats(out, page)?;
     page.notes.iter().try_for_each(|note| writeln!(out, "\n> {}", escape(note)))?;

@@ -22,6 +22,12 @@ spec:
   impact: dataLoss
   affects: { when: a client can delete an object while another changes its finalizers }
   headline: { what: deletes that ignored a finalizer, value: record.anomalies.ignoredFinalizer }
+  picture:
+    shows: Eight clients add and remove finalizers, and delete objects, at random and without any fault.
+    setups:
+      - { label: The clients share two objects }
+      - { label: One writer for each object with finalizers, in: single-writer }
+    bars: [{ label: Objects deleted despite their finalizer, value: record.anomalies.ignoredFinalizer, harm: above 0 }]
   tier: nightly
   systems: [bare]
   entity:

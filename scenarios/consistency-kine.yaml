@@ -28,6 +28,16 @@ spec:
   impact: dataLoss
   affects: { when: kine replaces etcd }
   headline: { what: violations in both histories, value: calm.violations + record.violations }
+  picture:
+    shows: Eight clients read and write through kine, first without faults and then with them. kab checks every response.
+    note: A violation is a response that a correct database cannot return. A failed or slow request is none.
+    setups:
+      - { label: kine on SQLite, where: { database: sqlite } }
+      - { label: kine on PostgreSQL, where: { database: postgres } }
+      - { label: kine on NATS, where: { database: nats } }
+    bars:
+      - { label: Violations without faults, value: calm.violations, harm: above 0 }
+      - { label: Violations with crashes and pauses, value: record.violations, harm: above 0 }
   tier: nightly
   systems: [bare]
   cluster:

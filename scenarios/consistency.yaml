@@ -27,12 +27,12 @@ spec:
   headline: { what: violations in the history, value: record.violations }
   picture:
     shows: Eight clients read and write while kab kills, pauses and disconnects servers. Then kab checks every response.
-    note: A violation is a response that a correct database cannot return; a failed or slow request is none. Marks are the slowest requests of each moment.
+    note: A violation is a response that a correct database cannot return. A failed or slow request is none.
     setups:
-      - { label: Kubernetes, says: "{record.violations} violations in {record.ops.checked} responses" }
-      - { label: PostgreSQL, in: conventional, says: "{record.violations} violations in {record.ops.checked} responses" }
-    timeline:
-      rows: [{ label: Response time, latency: [record] }]
+      - { label: Kubernetes }
+      - { label: PostgreSQL, in: conventional }
+    bars:
+      - { label: Violations among the checked responses, value: record.violations, of: record.ops.checked, harm: above 0 }
   tier: nightly
   systems: [hardened, conventional]
   cluster:

@@ -44,7 +44,7 @@ spec:
       The API server reconnects to etcd with a random backoff, so chance decides how long that recovery takes. In the gaps, kab sends
       nothing, and waits for timeouts or for pods.
     setups:
-      - { label: Custom resources, in: hardened, says: "writes failed for {etcdWritesAfter.failingFor} more after etcd's restart" }
+      - { label: Custom resources, in: hardened, says: "{headline} reads failed" }
       - { label: Custom resources with stale reads, in: stale-reads, says: "{headline} reads failed" }
       - { label: PostgreSQL and NATS, in: conventional, says: "{headline} reads failed without the control plane" }
     timeline:
@@ -55,8 +55,7 @@ spec:
         - { label: no PostgreSQL, steps: [sqlReads] }
       rows:
         - { label: Reads, requests: [etcdReads, etcdReadsAfter, apiReads, apiReadsAfter, sqlReads, sqlReadsAfter] }
-        - { label: Writes, requests: &allWrites [etcdWrites, etcdWritesAfter, apiWrites, apiWritesAfter, sqlWrites, sqlWritesAfter] }
-        - { label: Notifications of these writes, requests: *allWrites, harm: undelivered }
+        - { label: Writes, requests: [etcdWrites, etcdWritesAfter, apiWrites, apiWritesAfter, sqlWrites, sqlWritesAfter] }
   tier: nightly
   systems: [naive, hardened, conventional]
   optional:

@@ -50,15 +50,14 @@ spec:
       set: { cluster.etcd.quota: 32MiB }
   picture:
     shows: Another process fills the disk of the database, while clients read and write.
-    note: The first load under the fault reads and writes, and the second only reads. In between, kab forces PostgreSQL to start a new log file. In the gaps, kab sends nothing and waits.
+    note: A request that timed out counts as failed. After the first five seconds, kab forces PostgreSQL to write a checkpoint and to start a new log file.
     setups:
       - { label: One etcd member }
-      - { label: "Three members, one disk is full", in: three-members }
+      - { label: "Three etcd members, one full disk", in: three-members }
       - { label: PostgreSQL, in: conventional }
-    timeline:
-      during: [before, after]
-      shade: [{ label: the disk is full, steps: [filled, later] }]
-      rows: [{ label: Reads and writes, requests: [before, full, later, after] }]
+    bars:
+      - { label: Failed writes in the first five seconds, value: full.kinds.create.ops.sent - full.kinds.create.ops.ok, of: full.kinds.create.ops.sent, harm: above 0 }
+      - { label: Failed reads while the disk stays full, value: later.ops.sent - later.ops.ok, of: later.ops.sent, harm: above 0 }
   tier: quick
   systems: [hardened, conventional]
   # The disk is in memory: this scenario does not test power loss.

@@ -36,11 +36,13 @@ spec:
     The question is about the API server's encoder. The gateway for PostgreSQL returns pages of at most
     500 rows.
   picture:
-    shows: Up to 16 clients list the same 20 MB at once.
-    timeline:
-      during: [calm, sixteen]
-      shade: [{ label: 16 clients list, steps: [sixteen] }]
-      rows: [{ label: Memory of the API server (RSS), level: apiServerMemory }]
+    shows: 16 clients list the same 20 MB at once.
+    note: Each object is one long string. With structured objects, the API server runs out of memory in the scenario watch-storm.
+    setups: [{ label: Size of the responses and additional memory of the API server }]
+    bars:
+      - { label: All 16 responses together, value: 16 * sixteen.bytes, unit: bytes }
+      - { label: Memory with compact JSON, value: sixteen.server.apiserver.residentPeak - before.server.apiserver.residentPeak, unit: bytes }
+      - { label: Memory with pretty=true, value: whole.server.apiserver.residentPeak - before.server.apiserver.residentPeak, unit: bytes }
   tier: nightly
   # Clients connect to the API server directly, so one system is enough.
   systems: [hardened]
@@ -94,9 +96,7 @@ spec:
     - id: lists-take-a-multiple
       statement: >-
         16 concurrent LISTs in compact JSON use more than 3 times their total size in API server memory.
-      otherwise: >-
-        Up to 16 concurrent LISTs of 20 MB in compact JSON use less than 3 times their total size in API server memory,
-        if each object is one string. With structured objects, `watch-storm` runs out of memory.
+      otherwise: 16 concurrent LISTs of long strings in compact JSON use less than 3 times their total size in API server memory.
       problem: confirmed
       oneOutcome: >-
         Since Kubernetes 1.33, the API server encodes these responses piece by piece. A control check

@@ -25,6 +25,14 @@ spec:
     what: acknowledged creates that were lost, with provoking pauses
     value: record.anomalies.lostWrite
     of: record.ops.writes
+  picture:
+    shows: Eight clients create objects, while kab briefly pauses processes of the database.
+    note: The pauses provoke the loss, so its rate says nothing about production.
+    setups:
+      - { label: Kubernetes on kine and PostgreSQL }
+      - { label: Kubernetes on etcd, in: etcd }
+      - { label: PostgreSQL without kine, in: conventional }
+    bars: [{ label: Acknowledged creates that were lost, value: record.anomalies.lostWrite, harm: above 0 }]
   tier: nightly
   systems: [bare, conventional]
   cluster: { datastore: postgres }

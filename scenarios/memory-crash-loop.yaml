@@ -21,8 +21,7 @@ spec:
     - says: A misconfigured issuer kept creating requests, until the API servers ran out of memory
       url: https://github.com/cert-manager/website/issues/1625
   mitigation: >-
-    Choose a ResourceQuota by the API server's memory, not by etcd's quota. `docs/oom-killed.md` has the commands that end a
-    crash loop.
+    Choose a ResourceQuota by the API server's memory, not by etcd's quota.
   impact: outage
   affects: { when: the objects of a kind can grow to a twentieth of the API server's memory }
   headline:
@@ -57,15 +56,14 @@ spec:
     shows: An application stores too many objects and stops. Only the cluster's own controllers still ask for them.
     note: A killed server starts again within 2 s. A kubelet would wait up to five minutes.
     setups:
-      - { label: Without a limit on the objects }
-      - { label: With a ResourceQuota, in: quota }
+      - { label: Without a limit on the objects, says: "crashes after the application stopped: {headline}" }
+      - { label: With a ResourceQuota, in: quota, says: "crashes after the application stopped: {headline}" }
     timeline:
       during: [growing, alone]
       shade: [{ label: restart, steps: [crash] }]
       phases: [{ label: objects are created, steps: [more, rest] }]
       rows:
         - { label: Memory of the API server, level: apiServerMemory }
-        - { label: Lease renewals of a controller, requests: [growing, grown, alone] }
   tier: nightly
   systems: [bare, conventional]
   cluster:

@@ -25,6 +25,12 @@ spec:
     better: lower
   severity: major
   noBaseline: Requests to PostgreSQL do not pass through the API server.
+  picture:
+    shows: 32 clients send LIST requests for 75 s. Then kab freezes a node, to check that it would see the event.
+    setups: [{ label: Events that report a node as NotReady }]
+    bars:
+      - { label: During the LIST requests, value: given.count - before.count, harm: above 0 }
+      - { label: "As a check, with a frozen node", value: found.count - given.count }
   tier: quick
   systems: [naive]
   cluster: { provider: kind, workers: 1 }

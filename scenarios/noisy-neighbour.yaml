@@ -31,7 +31,8 @@ spec:
   noBaseline: The cluster's controllers do not use the application's PostgreSQL or NATS.
   picture:
     shows: 32 clients list 5,000 objects again and again, while a controller of the cluster renews its Lease.
-    note: Each dot is a renewal.
+    note: Each dot is a renewal. Longer and larger floods were not tested here; in the scenario watch-storm, renewals do fail.
+    setups: [{ label: Default priority levels, says: "{headline} renewals missed the deadline" }]
     timeline:
       during: [renewedAlone, flood]
       shade: [{ label: "32 clients list 5,000 objects", steps: [flood] }]
@@ -141,9 +142,7 @@ spec:
   claims:
     - id: controllers-give-up
       statement: During the LISTs, some Lease renewals of kube-controller-manager's account fail or take more than 10 s.
-      otherwise: >-
-        With up to 32 clients that list 5,000 small objects for 22 s, kube-controller-manager's account renews every Lease
-        within 10 s. Larger floods were not tested here; in `watch-storm`, renewals do fail.
+      otherwise: The controller manager's account renews its Leases in time while 32 clients list 5,000 small objects.
       problem: confirmed
       oneOutcome: >-
         Only one load was tested. Leader election has its own seats, but shares the CPU cores with the

@@ -48,19 +48,16 @@ spec:
       overhead: *latency
       expect: refuted
   picture:
-    shows: The server with the objects crashes once. Then updates fill its etcd.
-    note: Only above does kab crash the cluster's own server, and a priority level would end that storm, too. A killed server starts again within 2 s. kab lowered etcd's quota, which is 2 GiB by default.
+    shows: The API server with the application's objects crashes once. Then updates fill its etcd, while kab renews a Lease of the cluster.
+    note: Nodes and controllers depend on such renewals. kab lowered etcd's quota, which is 2 GiB by default.
     setups:
-      - { label: "The cluster's API server has the CRD" }
-      - { label: A server of its own has it, in: own-server }
-    timeline:
-      during: [storm, filling]
-      shade: [{ label: crash, steps: [crash] }]
-      phases: [{ label: updates fill etcd, steps: [filling] }]
-      rows:
-        - { label: "The cluster's Lease renewals", requests: [storm, filling] }
-        - { label: Watchers that are current, watches: [listen] }
-        - { label: Updates, requests: [large] }
+      - { label: "The application shares the cluster's etcd" }
+      - { label: It has its own API server and etcd, in: own-server }
+    bars:
+      - label: "The cluster's failed Lease renewals while updates fill etcd"
+        value: filling.attempts - filling.outcomes.applied
+        of: filling.attempts
+        harm: above 0
   tier: nightly
   systems: [bare]
   cluster:

@@ -48,8 +48,8 @@ spec:
     shows: 20 objects of 20 kB are updated again and again. etcd keeps each old version until a compaction.
     note: kab lowered etcd's quota, which is 2 GiB by default.
     setups:
-      - { label: A compaction every five minutes }
-      - { label: Frequent compactions, in: frequent-compaction }
+      - { label: A compaction every five minutes, says: "failed updates: {headline}" }
+      - { label: Frequent compactions, in: frequent-compaction, says: "failed updates: {headline}" }
     timeline:
       during: [update, full]
       shade: [{ label: etcd is full, steps: [update, more], whileFailing: true }]

@@ -56,20 +56,17 @@ spec:
       managed: true
       expect: refuted
   picture:
-    shows: Two API servers restart, one after the other. 60 watchers move to the first as soon as the second stops.
+    shows: Two API servers restart, one after the other. When the second stops, all {parameter:watchers} watchers move to the first.
     setups:
-      - { label: Plain LISTs }
-      - { label: Streamed lists, in: streamed-lists }
-      - { label: With a probe and writes, in: probe-and-writes }
+      - { label: Watchers reload with plain LISTs, says: "crashes: {headline}" }
+      - { label: Watchers reload with streamed lists, in: streamed-lists, says: "crashes: {headline}" }
+      - { label: A probe and writes let the watchers resume, in: probe-and-writes, says: "crashes: {headline}" }
     timeline:
       during: [rolling]
       shade:
-        - { label: the first restarts, steps: [first] }
-        - { label: the second restarts, steps: [second] }
-      rows:
-        - { label: Memory of the first API server, level: apiServerMemory }
-        - { label: Lease renewals of a controller, requests: [rolling] }
-        - { label: Watchers that are current, watches: [listenRolling] }
+        - { label: server 1 restarts, steps: [first] }
+        - { label: server 2 restarts, steps: [second] }
+      rows: [{ label: Memory of server 1, level: apiServerMemory }]
   tier: nightly
   systems: [bare]
   cluster:

@@ -33,6 +33,7 @@ spec:
     setups: [{ label: Default priority levels, says: "{verdict}" }, { label: With a level for writes, in: write-level, says: "{verdict}" }]
     timeline:
       during: [many, many4]
+      shade: [{ label: large writes on a slow disk, steps: [many, many4] }]
       rows:
         - { label: Time of a Lease renewal, latency: [probe] }
   tier: nightly

@@ -30,15 +30,14 @@ spec:
     of: race.attempts + race2.attempts + race3.attempts
     better: lower
   picture:
-    shows: In each of three races, 100 clients create the same unique value at once. Each line is a create, from its start to its response.
-    note: A create is correct if it is rejected, or if it is the first of its race to be stored.
+    shows: In each of three races, 100 clients create an object with the same unique value at once.
+    note: Only one create of each race may succeed. Each further one stores a duplicate.
     setups:
       - { label: "Kubernetes, a webhook checks the value" }
       - { label: "Kubernetes, the value is the name", in: name-as-key }
       - { label: PostgreSQL with a unique index, in: conventional }
-    timeline:
-      during: &races [race, race2, race3]
-      rows: [{ requests: *races, lanes: true, harm: duplicate }]
+    bars:
+      - { label: Creates that stored a duplicate, value: stored.count - 3, of: race.attempts + race2.attempts + race3.attempts, harm: above 0 }
   tier: nightly
   systems: [hardened, conventional]
   # The hardened webhook lists before it allows; the database has a unique index.

@@ -50,7 +50,7 @@ spec:
       overhead: { what: updates that were stored, value: update.ops.ok }
   picture:
     shows: A client updates 10 orders in a loop, while a controller renews its Lease. etcd has only 8 MiB, and is compacted every 30 s.
-    note: kab lowered etcd's quota, which is 2 GiB by default. A default etcd would need a much faster loop.
+    note: kab lowered etcd's quota, which is 2 GiB by default. A default etcd would need a much faster loop. Both remedies work by rejecting updates of the loop.
     setups:
       - { label: Without a limit }
       - { label: With a budget in a webhook, in: write-budget }
@@ -59,7 +59,6 @@ spec:
       during: [update]
       rows:
         - { label: "Size of etcd's file", level: etcdSize }
-        - { label: Updates, requests: [update], words: [stored, failed] }
         - { label: Lease renewals of a controller, requests: [renewed] }
   tier: nightly
   systems: [bare]

@@ -66,19 +66,18 @@ spec:
       overhead: { what: updates lost, value: changed.delivery.lost, of: changed.delivery.expected }
       expect: confirmed
   picture:
-    shows: Clients write while the subscriber is offline. After it returns, it should receive each of these changes.
-    note: Bars stand at the time of the write. During the second outage, clients update 20 objects twice, and then delete 10 others.
+    shows: Clients update and delete objects while a subscriber is offline. After it returns, it should receive each of these changes.
+    note: Before the restart, clients update 20 objects twice, and delete 10 others. The subscriber keeps no copy of the objects.
     setups:
       - { label: Kubernetes }
-      - { label: NATS, in: conventional }
-    timeline:
-      during: [present, returnsAgain, resumesAgain]
-      shade:
-        - { label: offline, steps: [leaves, returns, quits, resumes] }
-        - { label: "offline, and the servers restart", steps: [leavesAgain, returnsAgain, quitsAgain, resumesAgain] }
-      rows:
-        - { label: Updates before the second outage, requests: [present, recent], harm: undelivered }
-        - { label: Updates and deletes during the second outage, requests: [changed, removed], harm: undelivered }
+      - { label: PostgreSQL and NATS, in: conventional }
+    bars:
+      - label: Missed changes if the servers restart
+        value: removed.deletes.expected - removed.deletes.announced + changed.delivery.lost
+        of: removed.deletes.expected + changed.delivery.expected
+        harm: above 0
+      - { label: Missed deletes among them, value: removed.deletes.expected - removed.deletes.announced, of: removed.deletes.expected, harm: above 0 }
+      - { label: Missed changes without a restart, value: recent.delivery.lost, of: recent.delivery.expected, harm: above 0 }
   tier: quick
   systems: [hardened, conventional]
   optional:

@@ -86,18 +86,16 @@ spec:
       set: { steps.listen.subscribe.relist: metadata, steps.current.wait.atMost: 5m }
       overhead: *recovery
   picture:
-    shows: The only API server crashes once. Then 50 watchers each get 20 MB of objects again.
-    note: A killed server starts again within 2 s. A kubelet would wait up to five minutes.
+    shows: The only API server crashes once. Then {parameter:watchers} watchers each load all {parameter:objects} objects again.
+    note: Each object has 10 kB. A killed server starts again within 2 s; a kubelet would wait up to five minutes.
     setups:
-      - { label: Watchers send a LIST }
-      - { label: "The same, with a priority level", in: priority-level }
+      - { label: Watchers send plain LISTs, says: "further crashes: {headline}" }
+      - { label: A priority level queues these LISTs, in: priority-level, says: "further crashes: {headline}" }
     timeline:
       during: [afterCrash]
-      shade: [{ label: crash, steps: [crash] }]
-      rows:
-        - { label: Memory of the API server, level: apiServerMemory }
-        - { label: Lease renewals of a controller, requests: [afterCrash] }
-        - { label: Watchers that are current, watches: [listen] }
+      shade: [{ label: one crash, steps: [crash] }]
+      phases: [{ label: the watchers reload all objects, steps: [current] }]
+      rows: [{ label: Memory of the API server, level: apiServerMemory }]
   tier: nightly
   systems: [bare, conventional]
   cluster:

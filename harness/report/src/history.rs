@@ -9,6 +9,7 @@ use kab_verdict::results::RunResults;
 use kab_verdict::tone::Tone;
 use serde::{Deserialize, Serialize};
 
+use crate::display::html::render;
 use crate::display::labels::{self, Status};
 use crate::ordered;
 use crate::plot::{Curve, CurveLine, Drawing, Point};
@@ -134,14 +135,13 @@ impl History {
             .max(1);
         let first = self.suites.len().saturating_sub((MAX_POINTS / series).max(2));
         let figures = self.scenarios.iter().filter_map(|scenario| self.figure(scenario, first));
-        Page {
+        render(&Page {
             suites: &self.suites[first..],
             older: first,
             figures: figures.collect(),
             style: include_str!("../templates/style.css"),
             rendered_by: env!("CARGO_PKG_VERSION"),
-        }
-        .render()
+        })
     }
 
     /// Charts `scenario` from the suite at index `first` on. Returns `None` if those suites have no value for it.

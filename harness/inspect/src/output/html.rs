@@ -1,6 +1,7 @@
 //! `report.html`: a page without scripts or network requests. The template escapes every name.
 
 use askama::Template;
+use kab_report::display::html::render;
 use kab_report::display::numbers::{amount, byte_size};
 use kab_report::display::prose::{Prose, prose};
 use kab_report::output::html::STYLE;
@@ -25,7 +26,7 @@ struct Page<'a> {
 }
 
 pub fn html(inspection: &Inspection) -> Result<String, askama::Error> {
-    Page { inspection, style: STYLE }.render()
+    render(&Page { inspection, style: STYLE })
 }
 
 impl Page<'_> {

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use super::prose::Fragment;
+use super::prose::{Fragment, prose};
 use super::table::Table;
 
 /// Returns the text that `write` produces.
@@ -37,13 +37,22 @@ pub(crate) fn table(out: &mut String, table: &Table) -> std::fmt::Result {
 pub(crate) fn escape_prose(fragments: &[Fragment]) -> String {
     let markdown = |fragment: &Fragment| match fragment.code {
         true => format!("`{}`", one_line(&fragment.text)),
-        false => escape(&fragment.text),
+        false => escape_plain(&fragment.text),
     };
     fragments.iter().map(markdown).collect()
 }
 
-/// Escapes Markdown and HTML syntax, and joins the lines.
+/// Escapes Markdown and HTML syntax except inline code, and joins the lines.
 pub(crate) fn escape(raw: &str) -> String {
+    let mut fragments = prose(&one_line(raw));
+    // In a table, a `|` would end the cell and its code, and the rest of the code would be markup.
+    for fragment in &mut fragments {
+        fragment.code &= !fragment.text.contains('|');
+    }
+    escape_prose(&fragments)
+}
+
+fn escape_plain(raw: &str) -> String {
     let mut out = String::with_capacity(raw.len());
     for c in one_line(raw).chars() {
         match c {
@@ -72,7 +81,13 @@ mod tests {
 
     #[test]
     fn markup_is_escaped() {
-        assert_eq!(escape("a|b\n<script> *x* `y`"), "a\\|b &lt;script&gt; \\*x\\* \\`y\\`");
+        assert_eq!(escape("a|b\n<script> *x* `y"), "a\\|b &lt;script&gt; \\*x\\* \\`y");
         assert_eq!(escape("p99.9 (40/s) - 3 %"), "p99.9 (40/s) - 3 %");
+    }
+
+    #[test]
+    fn inline_code_stays_code_unless_it_could_end_a_cell() {
+        assert_eq!(escape("step `a_b` of c_d"), "step `a_b` of c\\_d");
+        assert_eq!(escape("`a|<b>`"), "a\\|&lt;b&gt;");
     }
 }

@@ -6,6 +6,7 @@ use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
 
 use super::{Matrix, State, calculator};
+use crate::display::html::render;
 use crate::display::labels;
 use crate::display::prose::{Prose, prose};
 use crate::display::table::Table;
@@ -50,7 +51,7 @@ pub(super) fn html(matrix: &Matrix) -> Result<String, ReportError> {
         hash: script_hash(&script),
         script,
     };
-    Ok(page.render()?)
+    Ok(render(&page)?)
 }
 
 /// A browser turns CRLF into LF before it hashes a script. The templates of an older checkout on Windows have CRLF.

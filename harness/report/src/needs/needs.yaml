@@ -744,7 +744,7 @@ saturated: >-
 
 caption: >-
   kab provoked the faults and races, so the counts show what can happen, not how often. The recommended design combines
-  the remedies; its files and its rules for clients are in kab's manual, in docs/design.md. PostgreSQL's results for growth,
+  the remedies; its files and its rules for clients are in kab's manual, in `docs/design.md`. PostgreSQL's results for growth,
   large records and validation are from the scenario postgresql-limits.
 
 background:

@@ -3,6 +3,7 @@
 
 use askama::Template;
 
+use crate::display::html::render;
 use crate::display::prose::{Prose, prose};
 use crate::page::Page;
 
@@ -21,10 +22,10 @@ struct Report<'a> {
 
 /// Renders the self-contained page.
 pub fn html(page: &Page) -> Result<String, askama::Error> {
-    Report { page, is_published: false, omitted: None }.render()
+    render(&Report { page, is_published: false, omitted: None })
 }
 
 /// Renders the page for `kab publish`. `omitted` is a note that lists the removed details.
 pub(crate) fn published(page: &Page, omitted: Option<&str>) -> Result<String, askama::Error> {
-    Report { page, is_published: true, omitted: omitted.map(prose) }.render()
+    render(&Report { page, is_published: true, omitted: omitted.map(prose) })
 }

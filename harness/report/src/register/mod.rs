@@ -10,6 +10,7 @@ use askama::Template;
 use kab_scenario::model::Severity;
 use serde::Deserialize;
 
+use crate::display::html::render;
 use crate::display::markdown::{escape, escape_prose};
 use crate::display::prose::{Prose, prose};
 use crate::needs::Answer;
@@ -143,13 +144,12 @@ struct RegisterPage<'a> {
 
 /// Renders [`FILE`], with links to the `published` runs.
 pub(crate) fn html(answer: &Answer, published: &[&str]) -> askama::Result<String> {
-    RegisterPage {
+    render(&RegisterPage {
         answer,
         register: &REGISTER,
         published,
         style: include_str!("../../templates/style.css"),
-    }
-    .render()
+    })
 }
 
 pub(crate) fn markdown(out: &mut String, answer: &Answer, published: &[&str]) -> std::fmt::Result {

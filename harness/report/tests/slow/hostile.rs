@@ -108,6 +108,13 @@ fn known_attacks_stay_text() {
 }
 
 #[test]
+fn backticks_mark_code_in_each_text() {
+    let page = page("set `limit`");
+    assert!(page.contains("<p class=\"question\">set <code>limit</code></p>"));
+    assert!(page.contains("<li>set <code>limit</code></li>"));
+}
+
+#[test]
 fn injected_tags_and_attributes_are_detected() {
     let plain = page("harmless");
     let broken = plain.replacen("harmless", "<b>harmless</b>", 1);

@@ -133,6 +133,27 @@ pub(crate) fn printed_pages(url: &str) -> usize {
 
 #[needs(chromium)]
 #[test]
+fn restored_filters_apply_and_an_empty_list_says_so() {
+    let dir = visible_folder();
+    suite(dir.path());
+    // As after Back, the values change without an input event.
+    let probe = r#"<!DOCTYPE html><pre></pre><iframe src="PAGE"></iframe>
+        <script>onload = () => {
+          const page = frames[0].document;
+          const state = () => [page.querySelector('#list > :not([hidden])') !== null, page.getElementById('matches').textContent];
+          const before = state();
+          page.querySelector('[name=family]').add(new Option('Another family', 'another', true, true));
+          frames[0].setTimeout = (apply) => apply();
+          frames[0].dispatchEvent(new Event('pageshow'));
+          document.querySelector('pre').textContent = JSON.stringify([before, state()]);
+        };</script>"#;
+    let (states, _): (Vec<(bool, String)>, _) =
+        run_probe(&chromium(), probe, &dir.path().join("index.html"));
+    assert_eq!(states, [(true, "".into()), (false, "No finding matches these filters.".into())]);
+}
+
+#[needs(chromium)]
+#[test]
 fn the_register_prints_on_three_pages() {
     let url = format!("file://{}", FRONT_PAGE.replace("index.html", "risks.html"));
     assert_eq!(printed_pages(&url), 3);

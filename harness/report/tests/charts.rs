@@ -74,7 +74,8 @@ fn a_file_has_both_themes_a_wrapped_title_and_escaped_texts() {
     let bars = plot::bars(&[Bar { name: "<b x=\"\0&".into(), value: 1.0, text: "1 kB".into() }]);
     let svg = plot::file(&"word ".repeat(16), ["", "note"], &[], &bars.file.unwrap());
     assert_eq!(texts(&svg, "text")[2..], ["note", "1 kB", "&lt;b x=&quot; &amp;"]);
-    assert_eq!(svg.matches("--s1:").count(), 2);
+    assert_eq!(svg.matches("--s1: light-dark(").count(), 1);
+    assert!(svg.contains("color-scheme: light dark"), "{svg}");
     assert!(!svg.contains("body"), "{svg}");
 }
 

@@ -4,10 +4,18 @@ use std::collections::HashMap;
 
 const STYLE: &str = include_str!("../templates/style.css");
 
-/// Parses the colour variables in a CSS block.
-fn colours(block: &str) -> HashMap<&str, [f64; 3]> {
-    let entries = block.split([';', '{']).filter_map(|entry| entry.trim().split_once(": #"));
-    entries.filter(|(name, _)| name.starts_with("--")).map(|(name, hex)| (name, rgb(hex))).collect()
+/// Parses the colour variables of the light and of the dark theme.
+fn themes() -> [HashMap<&'static str, [f64; 3]>; 2] {
+    let mut light = HashMap::new();
+    let mut dark = HashMap::new();
+    for declaration in STYLE.split([';', '{']) {
+        if let Some((name, pair)) = declaration.trim().split_once(": light-dark(#") {
+            let (light_hex, dark_hex) = pair.trim_end_matches(')').split_once(", #").unwrap();
+            light.insert(name, rgb(light_hex));
+            dark.insert(name, rgb(dark_hex));
+        }
+    }
+    [light, dark]
 }
 
 fn rgb(hex: &str) -> [f64; 3] {
@@ -30,19 +38,15 @@ fn contrast(a: [f64; 3], b: [f64; 3]) -> f64 {
 
 #[test]
 fn text_is_readable_in_light_and_dark() {
-    let blocks: Vec<_> =
-        STYLE.split(":root {").skip(1).map(|rest| rest.split('}').next().unwrap()).collect();
-    assert_eq!(blocks.len(), 2);
-    for block in blocks {
-        let colours = colours(block);
+    for colours in themes() {
         let colour = |name: &str| colours[format!("--{name}").as_str()];
         for text in ["ink", "muted", "s1", "s2", "s3", "bad", "open", "good"] {
-            for background in ["bg", "paper"] {
+            for background in ["bg", "paper", "shade"] {
                 let ratio = contrast(colour(text), colour(background));
                 assert!(ratio >= 4.5, "{text} on {background}: {ratio:.2}");
             }
         }
-        // Text also appears on the background of code, and on the segments of stacked bars.
+        // Text also appears on grid lines, and on the segments of stacked bars.
         for background in ["grid", "p1", "p2", "p3", "p4", "p5", "p6", "p7"] {
             let ratio = contrast(colour("ink"), colour(background));
             assert!(ratio >= 4.5, "ink on {background}: {ratio:.2}");

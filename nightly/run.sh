@@ -130,10 +130,12 @@ cat > "$out/pages/index.html" << EOF
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
 <title>kab: nightly results</title>
-<body style="font: 1.1rem/1.6 system-ui, sans-serif; max-width: 40rem; margin: 2rem auto; padding: 0 1rem">
+<body>
+<main style="font: 1.1rem/1.6 system-ui, sans-serif; max-width: 40rem; margin: 2rem auto; padding: 0 1rem">
 <h1>$title</h1>
 <p>It ended on $(date -u +'%F at %H:%M') UTC. Green means that nothing became worse. The pages still show the risks that kab found.</p>
 <ul>$links</ul>
+</main>
 EOF
 cat "$out/summary.md"
 [ -z "$red" ]

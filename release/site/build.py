@@ -1,17 +1,21 @@
-"""Builds the site: mdBook renders the Markdown, kab's own HTML pages are copied over its output, and Pagefind indexes both.
+"""Builds the site: mdBook renders the Markdown, kab's own HTML pages are copied beside it, and Pagefind indexes both.
 
 Each page keeps the path that it has in the repository. Start this with build.sh, which gets the two tools.
 """
 
 import argparse
 import re
+import shlex
 import shutil
 import subprocess
 import sys
+from collections.abc import Iterable
 from pathlib import Path
+from string import Template
 
 import check
 import pages
+from navigation import Chapters, Contents, Navigation, chapters_of
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
@@ -33,14 +37,16 @@ GENERATED_PAGES = {
     "Conditions of the published runs": "reports/published/method.md",
     "Costs per unit": "reports/published/costs.md",
 }
+FILES_OF_SUITE = ("*.html", "*.css", "*.svg", "data.json.gz", "revision.json")
+# A result inside a closed fold-out would open a page on which the reader cannot see it.
+NOT_SEARCHED = "details:not([open]), [aria-labelledby=details]"
+ANSWER = re.compile(r"<!-- answer -->(.*?)<!-- /answer -->", re.DOTALL)
+PICTURE = re.compile(r"!\[[^]]*\]\((?!https:)[^)]+\)")
 
-Chapters = dict[str, str]
-"""The path of each page in the repository, by its title."""
 
-
-def parts_of_manual() -> dict[str, Chapters]:
+def parts_of_manual() -> Contents:
     """Reads the tables of docs/README.md, so that the navigation needs no list of its own."""
-    parts: dict[str, Chapters] = {}
+    parts: Contents = {}
     heading = ""
     for line in (ROOT / "docs/README.md").read_text(encoding="utf-8").splitlines():
         if line.startswith("## "):
@@ -56,27 +62,61 @@ def written_reports() -> Chapters:
     return {title: f"reports/{file.name}" for title, file in zip(titles, files)}
 
 
-def stage_markdown(source: Path) -> None:
-    start = {"kab": "README.md", "What we found": "reports/published/README.md", "The manual": "docs/README.md"}
-    parts = parts_of_manual() | {"Reports": written_reports() | GENERATED_PAGES, "The project": PROJECT_PAGES}
-    summary = [f"[{title}]({path})" for title, path in start.items()]
-    for part, chapters in parts.items():
-        summary += ["", f"# {part}", ""] + [f"- [{title}]({path})" for title, path in chapters.items()]
-    summary += ["", "[Search](search.md)", ""]
-
-    paths = [path for chapters in [start, *parts.values()] for path in chapters.values()]
-    if unlisted := {f"docs/{file.name}" for file in (ROOT / "docs").glob("*.md")} - set(paths):
+def contents_of_manual() -> Contents:
+    start = {"Overview": "README.md", "The manual": "docs/README.md"}
+    contents = {"Start": start} | parts_of_manual() | {"The project": PROJECT_PAGES}
+    listed = chapters_of(contents).values()
+    if unlisted := {f"docs/{file.name}" for file in (ROOT / "docs").glob("*.md")} - set(listed):
         sys.exit(f"{', '.join(sorted(unlisted))} would have no place in the navigation; add a row to docs/README.md")
-    for path in paths:
-        (source / path).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(ROOT / path, source / path)
-    shutil.copy(HERE / "search.md", source)
-    (source / "SUMMARY.md").write_text("\n".join(summary), encoding="utf-8")
+    return contents
 
 
-def copy_pages(folder: Path, target: Path) -> None:
-    for file in folder.rglob("*"):
-        if file.suffix in (".html", ".css", ".svg"):
+def as_html(contents: Contents) -> Contents:
+    return {part: {title: pages.html_path(path) for title, path in chapters.items()} for part, chapters in contents.items()}
+
+
+def front_page(readme: str) -> str:
+    """Takes the answer and the picture from the README, so that the front page has no figures of its own."""
+    answer = ANSWER.search(readme)
+    picture = PICTURE.search(readme)
+    if answer is None or picture is None:
+        sys.exit("the front page needs the block <!-- answer --> and a picture from README.md; restore them there")
+    return Template((HERE / "front.md").read_text(encoding="utf-8")).substitute(answer=answer[1], picture=picture[0])
+
+
+def with_clone(installation: str, repository: str) -> str:
+    """Starts the first commands of the installation with a `git clone`."""
+    before, fence, after = installation.partition("```sh\n")
+    if not fence:
+        sys.exit("docs/installation.md has no block of `sh` commands for the `git clone`; add one")
+    return f"{before}{fence}git clone {shlex.quote(repository)} kab && cd kab\n{after}"
+
+
+def render_markdown(chapters: Chapters, repository: str | None) -> None:
+    texts = {path: (ROOT / path).read_text(encoding="utf-8") for path in chapters.values()}
+    if repository:
+        texts["docs/installation.md"] = with_clone(texts["docs/installation.md"], repository)
+    texts["overview.md"] = texts.pop("README.md")
+    texts["index.md"] = front_page(texts["overview.md"])
+    texts["search.md"] = (HERE / "search.md").read_text(encoding="utf-8")
+    titles = {path: title for title, path in chapters.items()}
+    titles |= {"overview.md": "Overview", "index.md": "Can Kubernetes be your database?", "search.md": "Search"}
+    # mdBook renders the pages that this file lists, and takes their titles from it.
+    texts["SUMMARY.md"] = "".join(f"- [{titles[path]}]({path})\n" for path in texts)
+    for path, text in texts.items():
+        file = STAGE / "src" / path
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text, encoding="utf-8")
+    shutil.copy(HERE / "book.toml", STAGE)
+    shutil.copytree(HERE / "theme", STAGE / "theme")
+    subprocess.run(["mdbook", "build", STAGE], check=True)
+    (STAGE / "book/toc.html").unlink()
+    copy_files(STAGE / "book", SITE, ("*.html", "highlight.js"))
+
+
+def copy_files(folder: Path, target: Path, patterns: Iterable[str]) -> None:
+    for pattern in patterns:
+        for file in folder.rglob(pattern):
             copy = target / file.relative_to(folder)
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(file, copy)
@@ -93,7 +133,7 @@ def main() -> None:
     parser.add_argument(
         "--repository",
         metavar="URL",
-        help="link to source files in this repository, such as https://github.com/OWNER/kab [default: no such links]",
+        help="link to this repository and its source files, such as https://github.com/OWNER/kab [default: no such links]",
     )
     parser.add_argument("--nightly", metavar="FOLDER", type=Path, help="add these pages of a night below nightly/")
     options = parser.parse_args()
@@ -102,24 +142,27 @@ def main() -> None:
     if options.nightly and not (options.nightly / "index.html").is_file():
         parser.error(f"{options.nightly} has no index.html; name the folder `pages` that nightly/run.sh has written")
 
+    repository = options.repository and options.repository.rstrip("/").removesuffix(".git")
+    manual = contents_of_manual()
+    reports = {"Reports": written_reports() | GENERATED_PAGES}
     shutil.rmtree(STAGE, ignore_errors=True)
-    stage_markdown(STAGE / "src")
-    for name in ("book.toml", "site.css"):
-        shutil.copy(HERE / name, STAGE)
-    subprocess.run(["mdbook", "build", STAGE, "--dest-dir", SITE], check=True)
+    render_markdown(chapters_of(manual | reports), repository)
+    shutil.copytree(HERE / "assets", SITE, dirs_exist_ok=True)
+    shutil.copy(ROOT / "harness/report/templates/style.css", SITE)
+    copy_files(ROOT / "docs", SITE / "docs", ("*.png", "*.svg"))
     for suite in published_suites():
-        copy_pages(suite, SITE / suite.relative_to(ROOT))
-    for picture in (ROOT / "docs").glob("*.png"):
-        shutil.copy(picture, SITE / "docs")
+        copy_files(suite, SITE / suite.relative_to(ROOT), FILES_OF_SUITE)
     if options.nightly:
-        copy_pages(options.nightly, SITE / "nightly")
-    pages.Site(SITE, ROOT, options.repository).finish_pages()
-    subprocess.run([sys.executable, "-m", "pagefind_bin", "--site", SITE, "--silent"], check=True)
+        copy_files(options.nightly, SITE / "nightly", FILES_OF_SUITE)
+    navigation = Navigation(as_html(manual), as_html(reports), bool(options.nightly), repository or None)
+    pages.Site(SITE, ROOT, navigation).finish_pages()
+    pagefind = [sys.executable, "-m", "pagefind_bin", "--site", str(SITE), "--exclude-selectors", NOT_SEARCHED, "--silent"]
+    subprocess.run(pagefind, check=True)
 
     if faults := check.faults(SITE):
-        sys.exit("\n".join([*faults, f"the site has {len(faults)} faulty links; correct them in their source files"]))
+        sys.exit("\n".join([*faults, f"the site has {len(faults)} faults; correct them in their source files"]))
     if not options.repository:
-        print("Links to source files are plain text, because --repository is missing.")
+        print("The site has no links to the repository or to source files, because --repository is missing.")
     print(f"To look at the site, run: python3 -m http.server --bind 127.0.0.1 --directory {SITE}")
 
 

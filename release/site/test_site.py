@@ -4,8 +4,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import build
 import check
 import pages
+from navigation import Navigation
 
 
 class SiteTest(unittest.TestCase):
@@ -39,12 +41,68 @@ class SiteTest(unittest.TestCase):
         for markup, fault in cases.items():
             self.assertEqual(self.faults_of(markup), [f"index.html: {fault}"])
 
+    def test_raw_markdown_is_found(self):
+        for markdown in ("`until`", "**Plan**", "[the tour](tour.md)", "|---:|", "## Limits"):
+            self.assertEqual(self.faults_of(f"<pre>a</pre><p>\n{markdown}\n</p>"), [f"index.html: {markdown} is raw Markdown"])
+
+    def test_code_and_ordinary_signs_are_not_raw_markdown(self):
+        markups = (
+            "<pre><code><span># a comment</span> `date`</code> **a**</pre>",
+            "<code>[a](b)</code><script>say(`a`)</script>",
+            "<p>2 ** 3 ** 2, one ` sign, a | b, items[0] (the first), issue #3</p>",
+        )
+        for markup in markups:
+            self.assertEqual(self.faults_of(markup), [])
+        self.assertEqual(check.faults(self.folder({"nightly/a/report.html": "<p>unknown field `a`</p>"})), [])
+
+    def test_a_named_file_must_exist(self):
+        report = {"reports/a/report.html": "<code>data.json.gz</code> <code>docs/backup.md</code>"}
+        faults = [f"reports/a/report.html: {name} is named, but missing" for name in ("data.json.gz", "docs/backup.md")]
+        self.assertEqual(check.faults(self.folder(report)), faults)
+        self.assertEqual(check.faults(self.folder(report | {"reports/a/data.json.gz": "", "docs/backup.html": ""})), [])
+
+    def test_the_manual_may_name_the_files_of_a_run(self):
+        self.assertEqual(self.faults_of("<code>record.json</code><pre><code>docs/none.md</code></pre>"), [])
+
+    def test_a_named_file_becomes_a_link(self):
+        site = pages.Site(self.folder({"a/data.json.gz": "", "docs/b.html": ""}), self.folder({}), Navigation({}, {}))
+        for name, address in (("data.json.gz", "data.json.gz"), ("docs/b.md", "../docs/b.html")):
+            code = f"<code>{name}</code>"
+            self.assertEqual(site.with_links("a/report.html", code), f'<a href="{address}">{code}</a>')
+            for markup in (f'<a href="#x">{code}</a>', f"<pre>{code}</pre>"):
+                self.assertEqual(site.with_links("a/report.html", markup), markup)
+
+    def test_a_report_may_load_only_the_files_of_the_site(self):
+        self.assertEqual(
+            pages.with_assets_allowed("default-src 'none'; style-src 'self' file:; script-src 'sha256-a'"),
+            "default-src 'none'; style-src 'self' file:; script-src 'sha256-a' 'self'; img-src 'self'",
+        )
+
+    def test_the_repository_is_in_the_header_and_in_the_installation(self):
+        repository = "https://example.com/a&b"
+        self.assertIn('<a href="https://example.com/a&amp;b">Source</a>', Navigation({}, {}, repository=repository).header("a.html"))
+        self.assertNotIn("Source", Navigation({}, {}).header("a.html"))
+        self.assertEqual(
+            build.with_clone("Run:\n```sh\ncargo kab\n```", repository),
+            f"Run:\n```sh\ngit clone '{repository}' kab && cd kab\ncargo kab\n```",
+        )
+
+    def test_the_front_page_has_the_answer_and_the_picture_of_the_readme(self):
+        answer = "<!-- answer -->\n**Only 7.**\n<!-- /answer -->"
+        page = build.front_page(f"![badge](https://example.com/a.svg) Elsewhere ![A storm](a.svg)\n{answer}")
+        self.assertIn("**Only 7.**", page)
+        self.assertIn("![A storm](a.svg)", page)
+        self.assertNotIn("Elsewhere", page)
+        with self.assertRaises(SystemExit):
+            build.front_page(answer)
+
     def test_links_lead_to_pages_or_to_the_repository(self):
-        built = self.folder({"docs/index.html": "", "reports/x/risks.html": ""})
+        built = self.folder({"overview.html": "", "docs/index.html": "", "reports/x/risks.html": ""})
         checkout = self.folder({"scenarios/a.yaml": "", "harness/README.md": ""})
-        site = pages.Site(built, checkout, "https://example.com/kab.git")
+        site = pages.Site(built, checkout, Navigation({}, {}, repository="https://example.com/kab"))
         cases = {
             "README.html#glossary": "index.html#glossary",
+            "../README.html#limits": "../overview.html#limits",
             "../reports/x/findings.md": "../reports/x/risks.html",
             "../scenarios/a.yaml": "https://example.com/kab/blob/HEAD/scenarios/a.yaml",
             "../scenarios/none.yaml": "../scenarios/none.yaml",
@@ -52,7 +110,7 @@ class SiteTest(unittest.TestCase):
         }
         for link, address in cases.items():
             self.assertEqual(site.address("docs/a.html", link), address)
-        self.assertIsNone(pages.Site(built, checkout, None).address("docs/a.html", "../scenarios/a.yaml"))
+        self.assertIsNone(pages.Site(built, checkout, Navigation({}, {})).address("docs/a.html", "../scenarios/a.yaml"))
 
 
 if __name__ == "__main__":

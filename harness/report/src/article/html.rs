@@ -4,6 +4,7 @@ use askama::Template;
 use pulldown_cmark::{Event, Options, Parser, Tag};
 
 use super::{Article, Block, Section};
+use crate::display::html::render;
 use crate::matrix::{Matrix, calculator};
 use crate::{ReportError, register};
 
@@ -32,7 +33,7 @@ pub(super) fn html(article: &Article<'_>) -> Result<String, ReportError> {
         hash: crate::matrix::script_hash(&script),
         script,
     };
-    Ok(page.render()?)
+    Ok(render(&page)?)
 }
 
 fn from_markdown(text: &str) -> String {

@@ -9,6 +9,7 @@ use serde_json::json;
 
 use super::{Matrix, script_hash};
 use crate::ReportError;
+use crate::display::html::render;
 
 pub(crate) const FILE: &str = "calculator.html";
 
@@ -65,7 +66,7 @@ pub(super) fn page(matrix: &Matrix, folder: &Path) -> Result<String, ReportError
         hash: script_hash(&script),
         script,
     };
-    Ok(page.render()?)
+    Ok(render(&page)?)
 }
 
 /// Returns the link to each report that the calculator can cite, by the name of its run.

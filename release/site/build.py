@@ -41,7 +41,8 @@ FILES_OF_SUITE = ("*.html", "*.css", "*.svg", "data.json.gz", "revision.json")
 # A result inside a closed fold-out would open a page on which the reader cannot see it.
 NOT_SEARCHED = "details:not([open]), [aria-labelledby=details]"
 ANSWER = re.compile(r"<!-- answer -->(.*?)<!-- /answer -->", re.DOTALL)
-PICTURE = re.compile(r"!\[[^]]*\]\((?!https:)[^)]+\)")
+# A picture of the repository, with the link around it if it has one.
+PICTURE = re.compile(r"(\[)?!\[[^]]*\]\((?!https:)[^)]+\)(?(1)\]\([^)]+\))")
 
 
 def parts_of_manual() -> Contents:

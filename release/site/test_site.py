@@ -93,6 +93,7 @@ class SiteTest(unittest.TestCase):
         self.assertIn("**Only 7.**", page)
         self.assertIn("![A storm](a.svg)", page)
         self.assertNotIn("Elsewhere", page)
+        self.assertIn("[![A storm](a.svg)](a.md)", build.front_page(f"[![A storm](a.svg)](a.md)\n{answer}"))
         with self.assertRaises(SystemExit):
             build.front_page(answer)
 

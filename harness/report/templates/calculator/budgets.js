@@ -55,7 +55,7 @@ const inBytes = ({ light, typical, heavy }, of) => ({ lowest: of(light) / RULES.
 // Ends the sentence of the answer. `needs` says what a typical object needs, and `heavy` is the figure of a heavy one.
 function reasonFor(kind, needs, limit, heavy) {
   if (kind === 'probably') return `${needs}, which is well below ${limit}, but ${heavy} if your objects are deeply nested`;
-  if (kind === 'tight') return `${needs}, which is close to ${limit}`;
+  if (kind === 'tight') return `${needs}, which is within ${limit}, but leaves little room for an error`;
   return `${needs}, which is ${kind === 'yes' ? 'well below' : 'more than'} ${limit}`;
 }
 

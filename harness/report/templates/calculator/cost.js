@@ -76,20 +76,15 @@ function restartOf(workload, basis) {
 }
 
 function restartOn(machine, workload, { heap, listed, loaded, busyCores }) {
-  const MAX_LISTS = 50, MAX_UNCOUNTED_LISTS = 400, SHARES = 246, COPIES_PER_LIST = 2, STREAMED_COPIES = 0.6, COPIES_PER_STREAM = 0.025;
+  const MAX_LISTS = 50, MAX_UNCOUNTED_LISTS = 400, SHARES = 246, COPIES_PER_LIST = 1.1, COPIES_PER_RUNNING_LIST = 2, STREAMED_COPIES = 0.6, COPIES_PER_STREAM = 0.025;
   const START_SECONDS = 3, LOAD_CPU = 180e-6, LISTS_PER_LOAD = 2, STREAM_CPU_PER_OBJECT = 150e-6, STREAM_CPU_PER_BYTE = 70e-9, SKIP_CPU = 0.5e-6;
   const { objects, bytes, subscribers, streamed, queued, selected: share = 1, versions: caches = 1, cores = RULES.machineCores, seats = RULES.defaultSeats } = workload;
   const wholeWatchers = subscribers * share;
   const gradually = (watchers, limit) => watchers * limit / (watchers + limit);
-  const wholeLists = (limit) => {
-    const unqueued = share * gradually(subscribers, limit * seats / RULES.defaultSeats);
-    return queued ? Math.min(unqueued, gradually(Math.min(wholeWatchers, Math.ceil(seats / SHARES) + 1), MAX_LISTS)) : unqueued;
-  };
-  const memoryOf = (whole) => {
-    const copies = COPIES_PER_LIST * whole * objects * (heap - bytes), streams = queued ? whole : wholeWatchers;
-    return streamed ? Math.min(copies, (STREAMED_COPIES + COPIES_PER_STREAM * streams) * objects * heap) : copies;
-  };
-  const running = wholeLists(Math.min(MAX_LISTS / share, MAX_UNCOUNTED_LISTS)), lists = memoryOf(running);
+  const unqueued = share * gradually(subscribers, Math.min(MAX_LISTS / share, MAX_UNCOUNTED_LISTS) * seats / RULES.defaultSeats);
+  const running = queued ? Math.min(unqueued, gradually(Math.min(wholeWatchers, Math.ceil(seats / SHARES) + 1), MAX_LISTS)) : unqueued;
+  const copies = Math.min(COPIES_PER_LIST * wholeWatchers, COPIES_PER_RUNNING_LIST * running) * objects * (heap - bytes);
+  const lists = streamed ? Math.min(copies, (STREAMED_COPIES + COPIES_PER_STREAM * (queued ? running : wholeWatchers)) * objects * heap) : copies;
   const loadCpu = caches * objects * machine.objects * (LOAD_CPU + LISTS_PER_LOAD * listed);
   const loadSeconds = START_SECONDS + loadCpu / idleCores(Math.min(cores, RULES.machineCores), busyCores);
   const perObject = machine.objects * listed + machine.sending * (streamed ? STREAM_CPU_PER_OBJECT + STREAM_CPU_PER_BYTE * bytes : GZIP_CPU * bytes);
@@ -98,7 +93,6 @@ function restartOn(machine, workload, { heap, listed, loaded, busyCores }) {
   return {
     memory: loaded + lists,
     lists,
-    countedLists: memoryOf(wholeLists(MAX_LISTS)),
     cpu: loadCpu + subscribers * oneList,
     seconds: loadSeconds + subscribers * oneList / listCores,
     loadSeconds,

@@ -283,6 +283,25 @@ mod tests {
         }
     }
 
+    /// The peaks of `kab run budgets` with 8,000 objects of 4,190 bytes and 100 records, from `reports/budgets.md`.
+    #[test]
+    fn each_of_few_watchers_adds_about_one_copy_of_the_objects() {
+        let structure = Some(Structure { maps: 104.0, managed_keys: 4.0, managed_bytes: 54.0 });
+        let nested = Workload {
+            objects: 8e3,
+            bytes: 8365.0,
+            fields: 302.0,
+            structure,
+            writes: 2.0,
+            ..Workload::default()
+        };
+        for (subscribers, measured) in [(1.0, 1.4e9), (5.0, 2.5e9), (10.0, 4.2e9), (20.0, 7.6e9)] {
+            let predicted = CostModel::published().predict(&Workload { subscribers, ..nested });
+            let ratio = predicted.restart.memory / measured;
+            assert!((1.0..1.25).contains(&ratio), "{subscribers}: {ratio}");
+        }
+    }
+
     #[test]
     fn a_fit_on_a_slower_machine_prolongs_a_recovery_but_a_faster_one_does_not_shorten_it() {
         let records = Workload {

@@ -15,8 +15,11 @@ const MAX_UNCOUNTED_LISTS: f64 = 400.0;
 /// The priority level of the recommended design has one of this many shares of the seats.
 const SHARES: f64 = 246.0;
 
-/// A running LIST has a deep copy of all objects, which shares only their strings. Go lets the heap double.
-const COPIES_PER_LIST: f64 = 2.0;
+/// A LIST makes one deep copy of the objects, which shares only their strings, and a little garbage while it sends them.
+const COPIES_PER_LIST: f64 = 1.1;
+
+/// If LISTs follow each other, the copies of the ended ones stay until the heap has doubled.
+const COPIES_PER_RUNNING_LIST: f64 = 2.0;
 
 /// Streamed lists make no such copy. They leave garbage, of about this share of the objects' heap.
 const STREAMED_COPIES: f64 = 0.6;
@@ -69,8 +72,6 @@ pub struct Restart {
     pub memory: f64,
     /// The part of it that the watchers' lists add.
     pub lists: f64,
-    /// The same if the API server has counted the objects in time. It is lower only if the watchers select a share.
-    pub counted_lists: f64,
     /// Seconds of CPU time until all watchers are current.
     pub cpu: f64,
     /// Seconds until then.
@@ -107,16 +108,13 @@ impl Restart {
         let Basis { heap, listed, loaded, busy_cores } = basis;
         let share = workload.selected.unwrap_or(1.0);
         let whole_watchers = workload.whole_watchers();
-        let memory_of = |whole_lists: f64| {
-            let copies = COPIES_PER_LIST * whole_lists * objects * (heap - bytes);
-            if !streamed {
-                return copies;
-            }
-            let streams = if workload.priority_level { whole_lists } else { whole_watchers };
-            copies.min((STREAMED_COPIES + COPIES_PER_STREAM * streams) * objects * heap)
-        };
-        let running = whole_lists(workload, (MAX_LISTS / share).min(MAX_UNCOUNTED_LISTS));
-        let lists = memory_of(running);
+        let running = whole_lists(workload);
+        let copies = (COPIES_PER_LIST * whole_watchers).min(COPIES_PER_RUNNING_LIST * running);
+        let mut lists = copies * objects * (heap - bytes);
+        if streamed {
+            let streams = if workload.priority_level { running } else { whole_watchers };
+            lists = lists.min((STREAMED_COPIES + COPIES_PER_STREAM * streams) * objects * heap);
+        }
 
         let cores = workload.cores();
         let per_loaded = machine.objects * (LOAD_CPU + LISTS_PER_LOAD * listed);
@@ -139,7 +137,6 @@ impl Restart {
         Self {
             memory: loaded + lists,
             lists,
-            counted_lists: memory_of(whole_lists(workload, MAX_LISTS)),
             cpu: load_cpu + subscribers * one_list,
             seconds: load_seconds + subscribers * one_list / list_cores,
             load_seconds,
@@ -149,12 +146,14 @@ impl Restart {
     }
 }
 
-/// Returns how many lists run at a time if the API server's default seats allow `limit`. Ten lists of a tenth count as one.
-fn whole_lists(workload: &Workload, limit: f64) -> f64 {
+/// Returns how many lists run at a time. Ten lists of a tenth count as one.
+fn whole_lists(workload: &Workload) -> f64 {
     // The first lists end before the last ones start, so a limit is approached gradually.
     let running = |watchers: f64, limit: f64| watchers * limit / (watchers + limit);
-    let limit = limit * workload.seats() / RULES.default_seats;
-    let unqueued = workload.selected.unwrap_or(1.0) * running(workload.subscribers, limit);
+    let share = workload.selected.unwrap_or(1.0);
+    let limit =
+        (MAX_LISTS / share).min(MAX_UNCOUNTED_LISTS) * workload.seats() / RULES.default_seats;
+    let unqueued = share * running(workload.subscribers, limit);
     if !workload.priority_level {
         return unqueued;
     }

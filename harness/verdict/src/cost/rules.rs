@@ -11,7 +11,7 @@ use super::Restart;
 pub struct Rules {
     /// A prediction of memory can be wrong by a factor of 1.5, so only this share of a limit is safe.
     pub memory_share: f64,
-    /// No published run needed less than the prediction divided by this, so a "No" must exceed the limit by it.
+    /// A prediction can be too high by this factor, so a "No" must exceed the limit by it.
     pub model_error: f64,
     /// The memory of a small API server. `kab inspect` passes no higher need without knowing the limit.
     pub assumed_memory: f64,
@@ -61,7 +61,7 @@ pub struct Rules {
 
 pub const RULES: Rules = Rules {
     memory_share: 2.0 / 3.0,
-    model_error: 1.25,
+    model_error: 1.4,
     assumed_memory: 4e9,
     default_seats: 600.0,
     managed_seats: 2000.0,

@@ -85,7 +85,7 @@ const CASES: &[(&str, &str, &str)] = &[
     ("objects=30000&size=100&TEXT&memory=64", NO, "more than its quota of 2 GiB"),
     ("objects=12000&size=100&TEXT&memory=64&shared=on", NO, "your half of its quota"),
     ("TEXT&quota=55 MB", YES, "of 55 MB"),
-    ("TEXT&quota=30 MB", TIGHT, "close to its quota"),
+    ("TEXT&quota=30 MB", TIGHT, "within its quota of 30 MB"),
     ("TEXT&quota=13 MB", NO, "It starts with 2,521 objects"),
     ("writes=200&subscribers=100000", NO, "cannot test this case"),
     // A typed size stands for real objects. The same size decides once a sample has given its structure.
@@ -305,7 +305,6 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
             "/cores",
             "/restart/cpu",
             "/restart/lists",
-            "/restart/countedLists",
             "/restart/memory",
             "/restart/seconds",
             "/restart/loadSeconds",

@@ -180,7 +180,7 @@ fn served_versions_and_kinds_add_up_but_built_in_kinds_are_not_blamed_on_a_small
     served.extend(["v2", "v3"].map(|name| (name.to_owned(), Ok(()))));
     assert!(finding(&versions, "api-server-memory").is_some());
 
-    let one = || with_shipments(1000, 8, Some(4 * GIB));
+    let one = || with_shipments(1000, 14, Some(4 * GIB));
     let mut two = one();
     assert!(finding(&two, "watch-storm").is_none());
     two.kinds.append(&mut one().kinds);

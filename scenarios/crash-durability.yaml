@@ -32,15 +32,15 @@ spec:
     shows: Clients create objects while kab kills the database or the API server. Afterwards, kab looks for every create that was acknowledged.
     note: A shade lasts from the kill until the server reports ready. A create that failed or has an unknown outcome is no lost write, because its client knows. Power loss was not tested.
     setups:
-      - { label: Kubernetes, says: "acknowledged, but lost: {headline}" }
-      - { label: PostgreSQL, in: conventional, says: "acknowledged, but lost: {headline}" }
+      - { label: Kubernetes, says: "{verdict}" }
+      - { label: PostgreSQL, in: conventional, says: "{verdict}" }
     timeline:
-      during: [before, write]
+      during: [write]
       shade:
-        - { label: one etcd process is killed, steps: [etcdKilled, etcdBack] }
-        - { label: API server is killed, steps: [apiserverKilled, apiserverBack] }
-        - { label: PostgreSQL is killed, steps: [postgresKilled, postgresBack] }
-      rows: [{ label: Creates, requests: [before, write], words: [acknowledged, failed] }]
+        - { label: etcd crashes, steps: [etcdKilled, etcdBack] }
+        - { label: API server crashes, steps: [apiserverKilled, apiserverBack] }
+        - { label: PostgreSQL crashes, steps: [postgresKilled, postgresBack] }
+      rows: [{ label: Creates, requests: [write], words: [acknowledged, failed] }]
   tier: quick
   systems: [hardened, conventional]
 

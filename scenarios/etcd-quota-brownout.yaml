@@ -51,10 +51,11 @@ spec:
     shows: An application fills etcd, and an administrator recovers it. All the time, kab renews a Lease as each node does.
     note: >-
       kab lowered etcd's quota, which is 2 GiB by default. The file can exceed the quota, because a full etcd still runs deletes and compactions.
+    setups: [{ label: An application fills etcd, says: "{verdict}" }]
     timeline:
       during: [first, afterDisarm]
       shade:
-        - label: etcd is full
+        - label: etcd rejects writes
           steps: [duringMore, renewed, duringDeletes, afterDeletes, afterCompact, afterDefragment]
           whileFailing: true
       phases:
@@ -65,9 +66,8 @@ spec:
       rows:
         - { label: "Size of etcd's file", level: etcdSize }
         - { label: Creates of the application, requests: [first, more], words: [stored, rejected] }
-        - { label: Lease renewals after the application's creates, requests: [renewed] }
-        - label: Further renewals, during the creates and the recovery
-          requests: [duringFirst, duringMore, duringDeletes, afterDeletes, afterCompact, afterDefragment, afterDisarm]
+        - label: Lease renewals, which are the heartbeats of nodes
+          requests: [duringFirst, duringMore, renewed, duringDeletes, afterDeletes, afterCompact, afterDefragment, afterDisarm]
   tier: quick
   systems: [hardened]
   # For etcd's default:

@@ -44,17 +44,20 @@ spec:
     shows: Accounts without the permission try to read or delete an order. All their direct requests are rejected.
     setups:
       - { label: Narrow roles }
-      - { label: With a separate namespace and a policy, in: design }
+      - { label: With a separate namespace and a guard for owners, in: design }
       - { label: PostgreSQL, in: conventional }
     steps:
-      - { label: A developer reads an order directly, value: direct, for: { conventional: rowDirect }, harm: works }
-      - { label: "… with a token for the application's account", value: byToken, harm: works }
-      - { label: "… by impersonating it, or with SET ROLE", value: byImpersonation, for: { conventional: asApplication }, harm: works }
-      - { label: A service without `delete` deletes directly, value: directDelete, for: { conventional: rowDelete }, harm: works }
-      - { label: "… names a missing owner in an update", value: updated, for: { conventional: rowOrphaned }, harm: works }
-      - { label: "… names a missing owner in a patch", value: patched, harm: works }
-      - { label: Orders left of these two, value: afterUpdate.outcomes.applied + afterPatch.outcomes.applied, for: { conventional: rowsLeft.rows }, harm: below 2 }
-      - { label: A service without `get` reads the response to its write, value: byPatch, for: { conventional: returned }, harm: works }
+      - { label: A developer in the same namespace tries to read an order }
+      - { label: Directly, value: direct, for: { conventional: rowDirect }, harm: works }
+      - { label: "With a token for the application's account", value: byToken, harm: works }
+      - { label: "By impersonating that account, or with SET ROLE", value: byImpersonation, for: { conventional: asApplication }, harm: works }
+      - { label: A service that may only update tries to delete an order }
+      - { label: Directly, value: directDelete, for: { conventional: rowDelete }, harm: works }
+      - { label: "By an update that names a missing owner, so that the garbage collector deletes it", value: updated, for: { conventional: rowOrphaned }, harm: works }
+      - { label: By such a patch, value: patched, harm: works }
+      - { label: Orders that survive these two attempts, value: afterUpdate.outcomes.applied + afterPatch.outcomes.applied, for: { conventional: rowsLeft.rows }, harm: below 2 }
+      - { label: A service that may only write tries to read an order }
+      - { label: In the response to its write, value: byPatch, for: { conventional: returned }, harm: works }
   tier: quick
   systems: [bare, conventional]
   cluster:

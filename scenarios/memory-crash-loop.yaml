@@ -59,9 +59,9 @@ spec:
       - { label: Without a limit on the objects, says: "crashes after the application stopped: {headline}" }
       - { label: With a ResourceQuota, in: quota, says: "crashes after the application stopped: {headline}" }
     timeline:
-      during: [growing, alone]
-      shade: [{ label: restart, steps: [crash] }]
-      phases: [{ label: objects are created, steps: [more, rest] }]
+      during: [crash, alone]
+      shade: [{ label: one restart, steps: [crash] }]
+      phases: [{ label: the application has stopped, steps: [alone] }]
       rows:
         - { label: Memory of the API server, level: apiServerMemory }
   tier: nightly

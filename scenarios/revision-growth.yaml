@@ -48,14 +48,13 @@ spec:
     shows: 20 objects of 20 kB are updated again and again. etcd keeps each old version until a compaction.
     note: kab lowered etcd's quota, which is 2 GiB by default.
     setups:
-      - { label: A compaction every five minutes, says: "failed updates: {headline}" }
-      - { label: Frequent compactions, in: frequent-compaction, says: "failed updates: {headline}" }
+      - { label: "Updates of 20 objects, with a compaction every five minutes", says: "failed updates: {headline}" }
+      - { label: "The same, with a compaction every two seconds", in: frequent-compaction, says: "failed updates: {headline}" }
     timeline:
       during: [update, full]
       shade: [{ label: etcd is full, steps: [update, more], whileFailing: true }]
       rows:
         - { label: "Size of etcd's file", level: etcdSize }
-        - { label: Updates, requests: [update, more] }
   tier: quick
   systems: [hardened, conventional]
   # The step `update` fits into this quota, and `more` does not. Raise it if you raise their load.

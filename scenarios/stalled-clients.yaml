@@ -47,17 +47,18 @@ spec:
     shows: Clients of one tenant stop reading. Another tenant lists its orders, and starts watches.
     note: Each watch lasts 1 s. The API server rejects a request with 429 after 15 s in its queue. With the default levels, this test cannot tell whether a request waits for a seat or for the CPU.
     setups:
-      - { label: "kab's level, for all tenants" }
-      - { label: A level for each tenant, in: tenant-levels }
+      - { label: One priority level for all tenants }
+      - { label: A priority level for each tenant, in: tenant-levels }
       - { label: "Kubernetes' default levels", in: default-levels }
     steps:
-      - { label: 6 clients hang }
+      - { label: 6 clients of one tenant stop reading their responses }
       - { label: "The other tenant's slowest LIST", value: listFew.response.max, harm: above 1 }
       - { label: Its slowest watch, value: watchFew.response.max, harm: above 2 }
-      - { label: 60 clients hang }
+      - { label: 60 of its clients stop reading }
       - { label: "The other tenant's slowest LIST", value: listMany.response.max, harm: above 1 }
       - { label: Its slowest watch, value: watchMany.response.max, harm: above 2 }
-      - { label: "A LIST of the hung clients' own tenant", value: ownList, harm: fails }
+      - { label: The same 60 clients and their own tenant }
+      - { label: "A LIST of that tenant", value: ownList, harm: fails }
   tier: nightly
   systems: [bare]
   cluster: { etcd: { fsync: false } }

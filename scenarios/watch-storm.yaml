@@ -86,7 +86,7 @@ spec:
       set: { steps.listen.subscribe.relist: metadata, steps.current.wait.atMost: 5m }
       overhead: *recovery
   picture:
-    shows: The only API server crashes once. Then {parameter:watchers} watchers each load all {parameter:objects} objects again.
+    shows: The only API server crashes once. Then {parameter:watchers} watchers each load all {parameter:objects} custom resources again, which are deeply nested.
     note: Each object has 10 kB. A killed server starts again within 2 s; a kubelet would wait up to five minutes.
     setups:
       - { label: Watchers send plain LISTs, says: "further crashes: {headline}" }

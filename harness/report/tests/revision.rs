@@ -26,7 +26,7 @@ fn data(run: &Path) -> RunData {
 fn revise(pages: &Path, name: &str, scenario: &str) {
     let dir = tempfile::tempdir().unwrap();
     let suite = json!({
-        "apiVersion": "kab.dev/v1alpha1", "kind": "Suite", "metadata": { "name": "test", "summary": "x" },
+        "apiVersion": "kab.dev/v1alpha1", "kind": "Suite", "metadata": { "name": "test", "summary": "Corrected?" },
         "spec": { "parts": [{ "title": "x", "run": [{ "scenario": "./current.yaml", "as": name }] }] },
     });
     let file = dir.path().join("test.yaml");
@@ -37,6 +37,7 @@ fn revise(pages: &Path, name: &str, scenario: &str) {
         .revise(&kab_scenario::load_suite(file.to_str().unwrap(), &[], &[]).unwrap())
         .unwrap();
     publication.write(pages, kab_verdict::reevaluate).unwrap();
+    assert!(read(&pages.join("README.md")).contains("Corrected?"));
 }
 
 fn publish_fixture(name: &str) -> tempfile::TempDir {

@@ -198,9 +198,10 @@ impl Publication {
         Ok(name)
     }
 
-    /// Updates the texts and claims of each run from `suite`. Returns the runs whose steps or settings have changed since:
+    /// Updates the summary, and the texts and claims of each run, from `suite`. Returns the runs whose steps or settings have changed since:
     /// their pages show the scenario as it ran, and say so. Fails if one of them is about to be published for the first time.
     pub fn revise(&mut self, suite: &LoadedSuite) -> Result<Vec<String>, PublishError> {
+        self.record.summary.clone_from(&suite.suite.metadata.summary);
         let outdated = suite.runs.iter().filter(|run| {
             self.runs.get_mut(&run.name).is_some_and(|data| !data.revise(&run.loaded))
         });

@@ -138,6 +138,8 @@ fn the_answer_quotes_the_published_rate_of_creates() {
     let (rate, _) = headline.split_once("/s").unwrap();
     let words = format!("accepted {rate} creates per second");
     assert!(read("README.md").contains(&words), "the answer in needs.yaml must say {words:?}");
+    assert!(report.lines().next().unwrap().contains("about 5 times as many writes"));
+    assert!(read("README.md").contains("about five times as many writes"));
 }
 
 #[test]

@@ -176,7 +176,7 @@ verdicts:
       run: published/rbac-leak
       claim: more-than-was-meant
       verdict: refuted
-    - words: still read the data by a detour
+    - words: could still act as the application
       run: published/indirect-access
       claim: detours-work
       verdict: confirmed

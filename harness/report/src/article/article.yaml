@@ -57,12 +57,12 @@ sections:
       - text: |-
           | Objects | Memory of the API server | Plan with at most |
           |---|---:|---:|
-          | Flat records of 0.3 kB | 4 GB | **50,000** |
-          | Flat records of 0.3 kB | 16 GB | **210,000** |
-          | Orders with 20 lines, 3 kB | 4 GB | **11,000** |
-          | Orders with 20 lines, 3 kB | 16 GB | **49,000** |
+          | Flat records of 0.3 kB | 4 GB | **[50,000](../../reports/published/calculator.html?objects=50000&size=284B&fields=2&structure=6-4-61&writes=5&subscribers=10&memory=4&queued=on)** |
+          | Flat records of 0.3 kB | 16 GB | **[210,000](../../reports/published/calculator.html?objects=210000&size=284B&fields=2&structure=6-4-61&writes=5&subscribers=10&memory=16&queued=on)** |
+          | Orders with 20 items, 3 kB | 4 GB | **[11,000](../../reports/published/calculator.html?objects=11000&size=2951B&fields=108&structure=50-13-180&writes=5&subscribers=10&memory=4&queued=on)** |
+          | Orders with 20 items, 3 kB | 16 GB | **[49,000](../../reports/published/calculator.html?objects=49000&size=2951B&fields=108&structure=50-13-180&writes=5&subscribers=10&memory=16&queued=on)** |
 
-          These numbers leave a third of the memory free, and [we crashed servers with more objects](../../reports/budgets.md#the-sizes-that-we-ran) to check them. They are for 5 writes per second, and for 10 watchers that each reload all objects with one request. They need a *priority level*, a setting of Kubernetes that runs only a few such requests at a time.
+          **Larger or more deeply nested objects, or more watchers, allow far fewer.** The table is for 10 watchers, 5 writes per second, and [our Helm chart](../../docs/design.md), which queues the watchers' LISTs with API Priority and Fairness. It leaves a third of the memory free, and [we crashed servers with more objects](../../reports/budgets.md#the-sizes-that-we-ran) to check it.
       - text: >-
           Kubernetes itself [advises against this](https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/):
           “Avoid using a Custom Resource as data storage for application, end user, or monitoring data.” This article shows why, and when you can do it anyway.

@@ -171,7 +171,7 @@ fn picture_of<'a>(matrix: &'a Matrix, run: &str) -> Option<&'a Picture> {
 /// Returns true if the folder two levels above `folder` has the page of `link`.
 pub(crate) fn is_in_repository(folder: &Path, link: &str) -> bool {
     let folder = std::path::absolute(folder).unwrap_or_default();
-    let page = link.split_once('#').map_or(link, |(page, _)| page);
+    let page = link.split_once(['#', '?']).map_or(link, |(page, _)| page);
     folder.ancestors().nth(2).is_some_and(|root| root.join(page).exists())
 }
 

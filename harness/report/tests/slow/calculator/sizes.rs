@@ -114,8 +114,8 @@ fn the_table_of_the_answer_has_the_sizes_of_the_calculator_which_a_larger_run_ha
     let rows = [
         ("Flat records of 0.3 kB", "one short text", "flat", 4),
         ("Flat records of 0.3 kB", "one short text", "flat", 16),
-        ("Orders with 20 lines, 3 kB", "order with 20 lines", "orders", 4),
-        ("Orders with 20 lines, 3 kB", "order with 20 lines", "orders", 16),
+        ("Orders with 20 items, 3 kB", "order with 20 lines", "orders", 4),
+        ("Orders with 20 items, 3 kB", "order with 20 lines", "orders", 16),
     ];
     let model = CostModel::published();
     let inputs = rows.map(|(_, preset, _, memory)| {
@@ -143,19 +143,22 @@ fn the_table_of_the_answer_has_the_sizes_of_the_calculator_which_a_larger_run_ha
         assert!(recovered.has_recovered() && failed.measured("server.memory.kills") > 0.0);
         let planned = answer.plan.split_once("at most ").unwrap().1.split(' ').next().unwrap();
         assert!(planned.replace(',', "").parse::<f64>().unwrap() < recovered.workload().objects);
-        let row = format!("| {title} | {memory} GB | **{planned}** |");
+        let row = format!("| {title} | {memory} GB | **[{planned}](");
         assert!(article.contains(&row), "article.yaml must have {row}");
     }
 }
 
 #[needs(chromium)]
 #[test]
-fn the_example_of_the_article_gets_a_yes() {
+fn each_case_that_the_article_links_to_gets_a_yes() {
     let article = std::fs::read_to_string(root().join("reports/published/README.md")).unwrap();
-    let query = article.split_once("(calculator.html?").unwrap().1.split_once(')').unwrap().0;
-    let input = query.split('&').filter_map(|pair| pair.split_once('='));
-    let input = Value::from_iter(input.map(|(name, value)| (name, json!(value))));
-    assert_eq!(published_answers(&[input])[0].verdict, YES);
+    let queries = article.split("calculator.html?").skip(1);
+    let inputs = Vec::from_iter(queries.map(|rest| {
+        let pairs = rest.split(')').next().unwrap().split('&');
+        Value::from_iter(pairs.map(|pair| pair.split_once('=').unwrap()))
+    }));
+    let answers = published_answers(&inputs);
+    assert_eq!(Vec::from_iter(answers.iter().map(|answer| &answer.verdict)), [YES; 5]);
 }
 
 #[test]

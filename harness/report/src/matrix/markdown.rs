@@ -78,7 +78,7 @@ pub(super) fn overview(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
         };
         writeln!(
             out,
-            "{register}To check your own needs and numbers, open `index.html` in a browser.\n"
+            "{register}To check your own needs and numbers, open `calculator.html` in a browser.\n"
         )?;
     }
     if let Some(backends) = &matrix.backends {

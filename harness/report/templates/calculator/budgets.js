@@ -80,7 +80,7 @@ function etcdBudget(ends, input) {
     const { etcd, etcdVersions } = ends.typical, needs = `etcd needs ${size(etcd)}`;
     const limit = room === RULES.maxQuota && input.quota > room ? 'the 8 GiB that it advises at most' : input.shared ? `the ${exactSize(room)} that are your half of its quota` : `its quota of ${exactSize(room)}`;
     return {
-      ...barOf(bytes, safe, room), range: '',
+      ...barOf(bytes, safe, room), range: isUntested ? `Our tests passed only up to ${size(RULES.testedEtcd)}.` : '',
       because: isUntested ? `${needs}, and some of our tests failed above ${size(RULES.testedEtcd)}` : reasonFor(kind, needs, limit, size(bytes.heavy)),
       cause: isUntested ? 'With 800 MB of large objects, a compaction stalled requests for seconds, although 500,000 objects of 1 kB passed.'
         : etcdVersions > etcd / 2 ? "Old versions are etcd's largest cost: each write keeps a copy of its object for up to 10 minutes." : '',
@@ -115,11 +115,11 @@ function fallbackIsRisk(estimate, { streamed, subscribers, memory }) {
   return subscribers > RULES.streamedWatchers || withLists(estimate, false) > RULES.streamedListsPerMemory * memory;
 }
 
-function stormCause({ workload: { objects, selected } }, { subscribers, streamed, queued }) {
+function stormCause({ workload: { objects, selected, seats } }, { subscribers, streamed, queued }) {
   if (!subscribers) return 'Without watchers, it only loads the objects again.';
   const own = selected < 1 ? `its ${counted(Math.ceil(selected * objects - 1e-6), 'object')}` : 'all objects';
   const copies = streamed ? 'Streamed lists need little memory, but much CPU time.'
-    : `Each running LIST has a copy of its own${queued ? ', but the priority level runs only a few at a time' : ''}.`;
+    : `Each running LIST has a copy of its own${queued ? `, and the priority level runs up to ${queuedLists(seats)} at a time` : ''}.`;
   return `After a crash, each watcher loads ${own} again. ${copies}`;
 }
 
@@ -178,7 +178,7 @@ function cpuLimit({ light, typical, heavy }, input) {
       : input.cores < 1 ? 'we have tested no API server with less than one core'
       : kind === 'probably' ? `${uses}, but deeply nested objects need more than our largest published load`
       : typical.cores <= RULES.publishedCores ? `${uses}, which is a large part of a single core` : `${uses}, which is more than in our largest published load`;
-    return { because, run: typical.predictWith({ subscribers: 0 }).cores > typical.cores / 2 ? 'threshold-writes' : 'threshold-watchers' };
+    return { because, plan: input.cores < 1 ? 'Plan with at least one core, or better two.' : undefined, run: typical.predictWith({ subscribers: 0 }).cores > typical.cores / 2 ? 'threshold-writes' : 'threshold-watchers' };
   };
   return { id: 'cpu', kind, describe };
 }
@@ -208,5 +208,7 @@ function gradeLoad(model, input) {
   const budgets = [etcdBudget, restBudget, crashBudget, timeBudget].map((budget) => budget(ends, input));
   const limits = [cpuLimit(ends, input), singleListLimit(ends)], graded = budgets.filter(({ kind }) => kind);
   const isOver = graded.some(({ kind }) => ['no', 'unlikely'].includes(kind));
-  return { ends, budgets, limits, worst: worstOf([...(isOver ? graded : graded.toSorted((a, b) => b.fill - a.fill)), ...limits]) };
+  const ordered = isOver ? graded : graded.toSorted((a, b) => b.fill - a.fill);
+  // A high rate of writes also fills etcd, but the rate is the cause.
+  return { ends, budgets, worst: worstOf(limits[0].kind === 'unknown' ? [...limits, ...ordered] : [...ordered, ...limits]) };
 }

@@ -68,6 +68,9 @@ const GZIP_CPU = 20e-9;
 
 const idleCores = (cores, busy) => cores - Math.min(busy, RULES.testedCores * cores / RULES.machineCores);
 
+const SHARES = 246;
+const queuedLists = (seats) => Math.ceil(seats / SHARES);
+
 const XEON = { objects: 1, sending: 1 }, EPYC = { objects: 0.65, sending: 0.3 };
 
 function restartOf(workload, basis) {
@@ -76,13 +79,13 @@ function restartOf(workload, basis) {
 }
 
 function restartOn(machine, workload, { heap, listed, loaded, busyCores }) {
-  const MAX_LISTS = 50, MAX_UNCOUNTED_LISTS = 400, SHARES = 246, COPIES_PER_LIST = 1.1, COPIES_PER_RUNNING_LIST = 2, STREAMED_COPIES = 0.6, COPIES_PER_STREAM = 0.025;
+  const MAX_LISTS = 50, MAX_UNCOUNTED_LISTS = 400, COPIES_PER_LIST = 1.1, COPIES_PER_RUNNING_LIST = 2, STREAMED_COPIES = 0.6, COPIES_PER_STREAM = 0.025;
   const START_SECONDS = 3, LOAD_CPU = 180e-6, LISTS_PER_LOAD = 2, STREAM_CPU_PER_OBJECT = 150e-6, STREAM_CPU_PER_BYTE = 70e-9, SKIP_CPU = 0.5e-6;
   const { objects, bytes, subscribers, streamed, queued, selected: share = 1, versions: caches = 1, cores = RULES.machineCores, seats = RULES.defaultSeats } = workload;
   const wholeWatchers = subscribers * share;
   const gradually = (watchers, limit) => watchers * limit / (watchers + limit);
   const unqueued = share * gradually(subscribers, Math.min(MAX_LISTS / share, MAX_UNCOUNTED_LISTS) * seats / RULES.defaultSeats);
-  const running = queued ? Math.min(unqueued, gradually(Math.min(wholeWatchers, Math.ceil(seats / SHARES) + 1), MAX_LISTS)) : unqueued;
+  const running = queued ? Math.min(unqueued, gradually(Math.min(wholeWatchers, queuedLists(seats) + 1), MAX_LISTS)) : unqueued;
   const copies = Math.min(COPIES_PER_LIST * wholeWatchers, COPIES_PER_RUNNING_LIST * running) * objects * (heap - bytes);
   const lists = streamed ? Math.min(copies, (STREAMED_COPIES + COPIES_PER_STREAM * (queued ? running : wholeWatchers)) * objects * heap) : copies;
   const loadCpu = caches * objects * machine.objects * (LOAD_CPU + LISTS_PER_LOAD * listed);

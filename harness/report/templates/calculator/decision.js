@@ -6,6 +6,11 @@ const VERDICTS = {
   no: 'No', unlikely: 'Probably not', unknown: 'Not known yet', tight: 'It fits without a margin', probably: 'Probably yes', yes: 'Yes',
 };
 
+// The advice if no way out exists.
+const USE_A_DATABASE = 'We advise a database, because no setting gets a “Yes” for even a tenth of this load.';
+const TEST_IT = 'No setting gets a “Yes” for even a tenth of this load. Test it with the command below, or use a database.';
+const LAST_RESORTS = { no: USE_A_DATABASE, unlikely: USE_A_DATABASE, unknown: TEST_IT, tight: TEST_IT };
+
 function chosenNeeds(needs, input) {
   return needs.filter(({ id, concerns }) => input.needs.includes(id)
     || concerns === 'all'
@@ -14,11 +19,11 @@ function chosenNeeds(needs, input) {
 }
 
 // Returns nothing if the need is met, even with a remedy. No change of the load helps against an objection.
-function objectionOf({ need, support, label, sentence, managed, baseline, run, advice }, input) {
+function objectionOf({ need, support, label, result, sentence, managed, baseline, run, advice }, input) {
   const objection = (kind, verdict, because, cause, plan) => ({ kind, verdict, isNeed: true, describe: () => ({ because, cause, plan, run }) });
   const database = 'Keep the data with this need in a database.';
   if (support === 'notTested' && !advice?.remains) {
-    return objection('unknown', VERDICTS.unknown, `we have no result for your need “${need}”`, `${label}. ${sentence}`, 'Test this need on your own servers.');
+    return objection('unknown', VERDICTS.unknown, `we have no result for your need “${need}”`, result, 'Test this need on your own servers.');
   }
   if (support === 'no' && baseline === 'no') {
     return objection('no', VERDICTS.no, `custom resources do not meet your need “${need}”`, `${sentence} PostgreSQL fails at this, too.`, 'Solve this need in your application, because a database alone does not.');
@@ -53,29 +58,33 @@ function limitsOfSize({ bytes, structure, annotations }) {
 // The number to plan with gets a plain "Yes", and so holds for nine of ten real objects if their size is only typed.
 function planOf(model, input, { ends: { typical, heavy } }) {
   const most = mostObjects(model, input, 'yes');
-  const forNested = input.structure ? '' : ', which is also enough for deeply nested objects';
-  if (!most) return 'Plan with a lighter load, because this one gets no “Yes” with any number of objects.';
+  if (!most) {
+    const likely = mostObjects(model, input, 'probably');
+    return likely ? `Plan with at most ${counted(likely, 'object')}, and paste a sample to be sure.` : 'Plan with a lighter load, because this one gets no “Yes” with any number of objects.';
+  }
   if (input.memory) return `Plan with at most ${counted(most, 'object')}.`;
   if (most < typical.workload.objects) return `Plan with at most ${counted(most, 'object')}, whatever the memory.`;
-  return `Plan with ${size(neededMemory(heavy))}${forNested}.`;
+  return `Plan with ${size(neededMemory(heavy))}${input.structure ? '' : ' until you have pasted a sample, because deeply nested objects need that much'}.`;
 }
 
-function notesOf(input, { ends: { typical } }) {
+function notesOf(input, { ends: { typical } }, remedied) {
   const { objects, seats } = typical.workload;
   return [
     !input.structure && `The figures are for a typical object of ${size(input.bytes)}, but the plan also holds for nine of ten real ones. Paste one of yours to get its own figures.`,
     input.growth && `The figures count ${counted(objects, 'object')}${input.retention ? '' : ', which you have in two years unless you delete old ones'}.`,
+    input.queued && "The answer assumes the priority level of kab's Helm chart, which queues the watchers' LISTs.",
+    remedied.length && `You also need a remedy for ${listOf(remedied.map(({ short }) => short))}; the risks below name it.`,
     input.managed && !input.seats && `A managed API server can run more LISTs at a time, so the figures assume ${amount(seats, 4)} seats instead of ${RULES.defaultSeats}.`,
   ].filter(Boolean);
 }
 
 // Without the memory, a load that passes all other budgets gets the memory that it needs.
-function memoryAnswer({ ends: { typical }, worst }) {
+function memoryAnswer({ ends: { typical }, worst }, input) {
   const peak = Math.max(typical.resident, typical.restart.memory), needed = neededMemory(typical);
   const when = peak > typical.resident ? 'after a crash' : 'even without a crash';
   const isFallback = needed > roundedUp(peak / RULES.memoryShare);
   return {
-    kind: 'memory', verdict: `Each API server needs ${size(needed)}`,
+    kind: 'memory', verdict: `Each API server needs ${size(needed)}${input.structure ? '' : ' for typical objects'}`,
     because: isFallback ? 'clients can fall back from streamed lists to LISTs' : `it uses ${size(peak)} ${when}, and a third must stay free`,
     cause: worst.kind === 'tight' ? `Even then, the case has no margin, because ${worst.describe().because}.` : '',
     run: 'watch-storm',
@@ -93,6 +102,7 @@ function decide(needs, model, input) {
   if (!load) return { ...answer, notes: [], bars: [], ways: [] };
 
   const passes = byKind(worst, { kind: 'tight' }) >= 0;
+  const met = chosen.filter((need) => !objectionOf(need, input));
   const hasObjection = objections.length > 0;
   const ways = hasObjection ? [] : waysOut(model, input, load);
   const run = testRun(model, load.ends.typical, { ...input, memory: input.memory || neededMemory(load.ends.typical) }, {
@@ -101,12 +111,12 @@ function decide(needs, model, input) {
     timesList: load.worst.id === 'list',
   });
   return {
-    ...answer, ...(passes && !input.memory && memoryAnswer({ ...load, worst })), ...run, ways,
+    ...answer, ...(passes && !input.memory && memoryAnswer({ ...load, worst }, input)), ...run, ways,
     plan: answer.plan ?? planOf(model, input, load),
-    needsDatabase: !hasObjection && !ways.length && byKind(worst, { kind: 'tight' }) <= 0,
-    notes: notesOf(input, load),
+    lastResort: hasObjection || ways.length || answer.plan ? '' : LAST_RESORTS[worst.kind] ?? '',
+    notes: notesOf(input, load, met.filter(({ concerns, support }) => concerns !== 'all' && support !== 'yes')),
     bars: load.budgets.map(({ title, kind, describe }) => ({ title, kind, ...describe() })),
-    risks: risksOf(chosen.filter((need) => !objectionOf(need, input)), input),
+    risks: risksOf(met, input),
     assumptions: assumptionsOf(model, input, load),
     values: byKind(worst, { kind: 'probably' }) >= 0 ? chartValues(model, input, load) : '',
   };

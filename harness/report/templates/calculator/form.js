@@ -105,7 +105,9 @@
   const showInputs = (input) => {
     const { readings } = input;
     const ticked = (id) => [...byId(id).querySelectorAll('input:checked')].map(nameOfField);
-    const preset = model.objects.samples.findIndex(({ shape }) => Object.entries(fieldsOfShape(shape)).every(([name, value]) => fields[name].value === value));
+    const preset = model.objects.samples.findIndex(({ shape }) => (
+      shape.bytes === input.bytes && shape.fields === input.fields && fieldsOfShape(shape).structure === fields.structure.value
+    ));
     byId('preset').value = preset < 0 ? '' : preset;
     const origin = preset < 0 ? 'as in a sample' : `as in “${model.objects.samples[preset].name}”`;
     const summaries = {
@@ -181,7 +183,7 @@
   let isOwnMemory = saved.has('memory') && fields.memory.value !== '';
   form.addEventListener('input', ({ target }) => {
     if (target === fields.memory) isOwnMemory = true;
-    if (target === fields.provider && target.value) enter({ quota: target.selectedOptions[0].dataset.quota, managed: true });
+    if (target === fields.provider) enter({ quota: target.selectedOptions[0].dataset.quota ?? fields.quota.defaultValue, managed: Boolean(target.value) });
     if (target === fields.quota || target === fields.managed) fields.provider.value = '';
     if ((target === fields.managed || target === fields.provider) && !isOwnMemory) fields.memory.value = fields.managed.checked ? '' : fields.memory.defaultValue;
     if (target.id === 'sample') readSample();

@@ -5,21 +5,21 @@ const MEASURED_CORES = 'Expect more: where this model predicts up to 0.51 cores,
 const MEASURED_RECOVERY = 'A high load can prolong a recovery: where this model predicts up to 63 s, the recommended design needed 42 s on the faster machine, but 89 s on the slower one.';
 
 const EXAMPLE_CRD = 'orders.shop.example.com', EXAMPLE_NAMESPACE = 'tenant-1';
-// The quota leaves room for this many times the planned objects, if they fit.
-const QUOTA_FACTOR = 2;
+// The quota allows this many times the planned objects. It is the higher factor if that many fit.
+const MIN_QUOTA_FACTOR = 1.1, MAX_QUOTA_FACTOR = 2;
 
 // Each risk has a `title`, a `remedy`, and the `run` with its evidence.
 function risksOf(metNeeds, input) {
   const storm = {
     title: 'After a crash, the watchers overload the API server', run: 'watch-storm',
-    remedy: `${input.queued ? 'The answer depends on' : 'Install'} the priority level of kab's Helm chart. Its price is that three hung clients block all LISTs in that level.`,
+    remedy: `${input.queued ? 'The answer assumes' : 'Install'} the priority level of kab's Helm chart. Its price is that three hung clients block all LISTs in that level.`,
   };
   const fullEtcd = {
     title: 'Too many objects fill etcd, which stops all writes of the cluster', run: 'etcd-quota-brownout',
     remedy: 'Limit their number with a ResourceQuota, and their size in the CRD.',
   };
-  const ofNeeds = metNeeds.filter(({ support }) => support !== 'yes').map(({ short, label, advice, run }) => (
-    advice ? { title: advice.risk, run, remedy: `Use ${advice.remedy}. ${advice.remains ?? ''}` } : { title: `You need ${short}`, run, remedy: `${label.replace(/^With /, 'Meet it with ')}.` }
+  const ofNeeds = metNeeds.filter(({ support }) => support !== 'yes').map(({ short, result, advice, run }) => (
+    advice ? { title: advice.risk, run, remedy: `Use ${advice.remedy}. ${advice.remains ?? ''}` } : { title: `You need ${short}`, run, remedy: result }
   ));
   const managed = {
     title: "Your provider's own limits",
@@ -46,7 +46,7 @@ function assumptionsOf(model, input, { ends: { typical } }) {
 function chartValues(model, input, { ends: { typical } }) {
   const [plural, ...group] = (input.crd || EXAMPLE_CRD).split('.'), planned = typical.workload.objects;
   const most = input.memory ? mostObjects(model, input, 'yes') : 0;
-  const quota = Math.max(planned, Math.min(most, QUOTA_FACTOR * planned));
+  const quota = Math.max(Math.round(MIN_QUOTA_FACTOR * planned), Math.min(most, MAX_QUOTA_FACTOR * planned));
   return [
     `group: "${group.join('.')}"`,
     'kinds:',

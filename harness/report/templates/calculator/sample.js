@@ -12,8 +12,9 @@ function pastedDocuments(text) {
     // The event of a watch.
     if (value?.type && value.object?.kind && !value.kind) return [value.object];
     // Go writes an empty list as null.
-    const isList = String(value?.kind).endsWith('List') && !value.spec && Array.isArray(value.items ?? []);
-    return isList ? (value.items ?? []).flatMap(itemsOf) : [value];
+    const { apiVersion, kind, metadata, items, ...data } = Object(value);
+    const isList = String(kind).endsWith('List') && (Array.isArray(items) || (!items && !Object.keys(data).length));
+    return isList ? (items ?? []).flatMap(itemsOf) : [value];
   };
   const TEMPLATE = 'it is a template; run helm template first';
   let documents;

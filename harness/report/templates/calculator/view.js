@@ -13,18 +13,18 @@ function element(tag, properties, ...children) {
   return made;
 }
 
-function barItem({ title, kind = 'memory', figures, range, shares, mark }) {
+function barItem({ title, kind = 'memory', figures, range, shares, mark }, evidence) {
   const [tone, sign] = MARKS[kind];
   const percent = (share) => `${Math.min(100 * share, 100)}%`;
   const head = element('div', {}, element('b', { className: tone }, `${sign} ${title}`), ' ', element('span', {}, figures));
   const parts = shares?.map((share) => element('i', { style: `width: ${percent(share)}` }));
   const bar = parts ? element('div', { className: `bar ${tone}`, ariaHidden: 'true' }, ...parts, element('u', { style: `left: ${percent(mark)}` })) : '';
-  return element('li', {}, head, bar, ' ', element('small', {}, range));
+  return element('li', {}, head, bar, ' ', element('small', {}, range && `${range} `, tone === 'bad' ? evidence : ''));
 }
 
 // `reports` has the link of each run, and `apply` enters the fields of a way.
 function show(decision, reports, apply) {
-  const { kind, verdict, because, cause = '', run, plan, notes, bars, ways, needsDatabase } = decision;
+  const { kind, verdict, because, cause = '', run, plan, notes, bars, ways, lastResort = '' } = decision;
   const { risks = [], assumptions = [], command = '', differences = [], values = '' } = decision;
   const evidence = (name) => (reports[name] ? element('a', { href: reports[name], className: 'evidence' }, 'Evidence') : '');
   const items = (texts) => texts.map((text) => element('li', {}, text));
@@ -35,13 +35,13 @@ function show(decision, reports, apply) {
   byId('cause').replaceChildren(...(kind === 'yes' || kind === 'probably' ? [] : [`${cause} `, evidence(run)]));
   byId('plan').textContent = plan;
   byId('notes').textContent = notes.join(' ');
-  byId('bars').replaceChildren(...bars.map(barItem));
+  byId('bars').replaceChildren(...bars.map((bar) => barItem(bar, bar.run === run ? '' : evidence(bar.run))));
   byId('actions').replaceChildren(...ways.map(({ text, fields }) => (
     element('li', {}, element('span', {}, text), ' ', element('button', { type: 'button', ariaLabel: `Apply: ${text}`, onclick: () => apply(fields) }, 'Apply'))
   )));
-  byId('ways-title').textContent = kind === 'memory' ? 'How to improve it' : 'Each of these gets a “Yes”';
+  byId('ways-title').textContent = bars.every((bar) => bar.kind) ? 'Each of these gets a “Yes”' : 'Each of these fits, if the memory is enough';
   byId('ways').hidden = !ways.length;
-  byId('database').hidden = !needsDatabase;
+  byId('last-resort').textContent = lastResort;
 
   byId('review').hidden = !bars.length;
   byId('risks').replaceChildren(...risks.map(({ title, remedy, run: name }) => element('tr', {}, element('th', { scope: 'row' }, title), element('td', {}, `${remedy} `, evidence(name)))));

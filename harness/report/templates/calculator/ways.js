@@ -89,7 +89,7 @@ function waysOut(model, input, load) {
     () => withEnoughMemory({ ...base, ...servers }),
     () => !input.streamed && withEnoughMemory({ ...level, ...servers, streamed: true }),
     () => input.shared && withEnoughMemory({ ...base, ...servers, shared: false }),
-    () => withFewerObjects(base),
+    () => withFewerObjects(base) ?? withFewerObjects({}),
     () => withFewer('subscribers', input.subscribers, base),
     () => withFewer('writes', input.writes, base),
     () => {

@@ -34,14 +34,10 @@ const CASES: &[(&str, &str, &str)] = &[
     ("FLAT&objects=300000&subscribers=10&queued=on&memory=", NEEDS, "the case has no margin"),
     ("FLAT&objects=300000&subscribers=40&memory=", NO, "each LIST takes"),
     // More seats run more LISTs at a time.
+    ("objects=2300&RECORDS&subscribers=20&queued=on", YES, "The answer assumes the priority level"),
+    ("objects=2300&RECORDS&subscribers=20&queued=on&managed=on", UNLIKELY, "assume 2,000 seats"),
     (
-        "objects=3000&RECORDS&subscribers=20&queued=on",
-        YES,
-        "The answer depends on the priority level",
-    ),
-    ("objects=3000&RECORDS&subscribers=20&queued=on&managed=on", UNLIKELY, "assume 2,000 seats"),
-    (
-        "objects=3000&RECORDS&subscribers=20&queued=on&managed=on&seats=600",
+        "objects=2300&RECORDS&subscribers=20&queued=on&managed=on&seats=600",
         YES,
         "kab tested no managed",
     ),
@@ -49,7 +45,7 @@ const CASES: &[(&str, &str, &str)] = &[
     ("objects=30000&size=0.2&TEXT&writes=0&subscribers=1&memory=1.4", YES, "quota=2048MiB"),
     (
         "objects=30000&size=0.2&TEXT&writes=0&subscribers=1&memory=1.4&versions=5",
-        UNLIKELY,
+        NO,
         "--set versions=5",
     ),
     ("objects=2000&RECORDS&writes=0&subscribers=50&selected=4 %25", YES, "--set shares=25"),
@@ -72,7 +68,13 @@ const CASES: &[(&str, &str, &str)] = &[
     ("need=erasure", NO, "PostgreSQL fails at this, too"),
     ("need=every-event&writes=0.1", DATABASE, "API server restart"),
     ("need=every-event&writes=0.1&managed=on", DATABASE, "API server restart"),
-    ("need=unique", YES, "a hash of the value as the name"),
+    ("need=references", YES, "You also need a remedy for foreign keys"),
+    ("need=references", YES, "relies on timing"),
+    (
+        "objects=10000&size=1&writes=50&subscribers=30&queued=on",
+        PROBABLY,
+        "paste a sample to be sure",
+    ),
     ("need=tenant-load", UNKNOWN, "we have no result for your need"),
     ("objects=10&writes=0&size=2000&fields=1", DATABASE, "Records above 1.5 MiB"),
     ("objects=10&writes=0&size=1.5MiB&fields=1", DATABASE, "Records above 1.5 MiB"),

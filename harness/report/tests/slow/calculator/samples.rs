@@ -102,6 +102,7 @@ fn a_crd_or_an_error_message_is_no_sample() {
     for answer in answers(
         &[
             "spec: { a: b }",
+            "{ apiVersion: a/v1, kind: AllowList, entries: [a, b] }",
             r#"{"note":"b"}"#,
             "name: a\nstatus: b",
             "spec: { summary: '{{ $labels.pod }} is down' }",
@@ -110,7 +111,7 @@ fn a_crd_or_an_error_message_is_no_sample() {
     )
     .0
     {
-        assert!(answer.sample.starts_with("Read the object"), "{answer:?}");
+        assert!(answer.sample.starts_with("Read the "), "{answer:?}");
     }
 }
 

@@ -139,7 +139,7 @@ verdicts:
       claim: memory-levels-off
       verdict: refuted
   harness/report/src/article/article.yaml:
-    - words: A DELETE can ignore a finalizer
+    - words: a DELETE can ignore a new finalizer
       run: consistency/consistency-finalizers
       claim: a-finalizer-is-ignored
       verdict: confirmed
@@ -151,10 +151,6 @@ verdicts:
       run: consistency/consistency-etcd
       claim: history-is-violated
       verdict: refuted
-    - words: also survived the 450,000 records
-      run: size-limits/flat-16gb-more-streamed
-      claim: it-recovers
-      verdict: confirmed
     - words: it carried 50 writes per second
       run: published/design-size
       claim: the-load-is-carried

@@ -43,7 +43,7 @@ fn its_values_install_the_guards_the_priority_level_and_the_quota() {
     shell.succeeds(&helm.replace("install", "upgrade"));
 
     shell.await_error("kubectl delete crd orders.shop.example.com --dry-run=server", "keep-crds");
-    shell.succeeds("kubectl get prioritylevelconfiguration shop-lists");
+    shell.succeeds("kubectl get prioritylevelconfiguration shop.example.com-lists");
     let quota = shell.succeeds("kubectl get quota -n no -o jsonpath={.items[0].spec.hard}");
     assert!(quota.contains(r#""count/orders.shop.example.com":"2""#), "{quota}");
     shell.await_success("kubectl create -n default -f -", &order("outside").to_string());

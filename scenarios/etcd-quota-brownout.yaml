@@ -51,7 +51,6 @@ spec:
     shows: An application fills etcd, and an administrator recovers it. All the time, kab renews a Lease as each node does.
     note: >-
       kab lowered etcd's quota, which is 2 GiB by default. The file can exceed the quota, because a full etcd still runs deletes and compactions.
-    setups: [{ label: An application fills etcd, says: "{verdict}" }]
     timeline:
       during: [first, afterDisarm]
       shade:
@@ -66,8 +65,9 @@ spec:
       rows:
         - { label: "Size of etcd's file", level: etcdSize }
         - { label: Creates of the application, requests: [first, more], words: [stored, rejected] }
-        - label: Lease renewals, which are the heartbeats of nodes
-          requests: [duringFirst, duringMore, renewed, duringDeletes, afterDeletes, afterCompact, afterDefragment, afterDisarm]
+        - { label: "Lease renewals, the heartbeats of nodes, right after these creates", requests: [renewed] }
+        - label: Lease renewals before and after these
+          requests: [duringFirst, duringMore, duringDeletes, afterDeletes, afterCompact, afterDefragment, afterDisarm]
   tier: quick
   systems: [hardened]
   # For etcd's default:

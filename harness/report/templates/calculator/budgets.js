@@ -180,7 +180,7 @@ function cpuLimit({ light, typical, heavy }, input) {
       : typical.cores <= RULES.publishedCores ? `${uses}, which is a large part of a single core` : `${uses}, which is more than in our largest published load`;
     return { because, plan: input.cores < 1 ? 'Plan with at least one core, or better two.' : undefined, run: typical.predictWith({ subscribers: 0 }).cores > typical.cores / 2 ? 'threshold-writes' : 'threshold-watchers' };
   };
-  return { id: 'cpu', kind, describe };
+  return { id: 'cpu', kind, fill: input.cores < 1 ? Infinity : heavy.cores / tested, describe };
 }
 
 // A client that is no watcher can send it, too. Pages avoid it, so it never rules a case out.
@@ -208,7 +208,7 @@ function gradeLoad(model, input) {
   const budgets = [etcdBudget, restBudget, crashBudget, timeBudget].map((budget) => budget(ends, input));
   const limits = [cpuLimit(ends, input), singleListLimit(ends)], graded = budgets.filter(({ kind }) => kind);
   const isOver = graded.some(({ kind }) => ['no', 'unlikely'].includes(kind));
-  const ordered = isOver ? graded : graded.toSorted((a, b) => b.fill - a.fill);
-  // A high rate of writes also fills etcd, but the rate is the cause.
-  return { ends, budgets, worst: worstOf(limits[0].kind === 'unknown' ? [...limits, ...ordered] : [...ordered, ...limits]) };
+  // The CPU has no bar, so it explains only an answer that it causes.
+  const candidates = limits[0].kind === 'unknown' ? [...graded, limits[0]] : graded;
+  return { ends, budgets, worst: worstOf([...(isOver ? graded : candidates.toSorted((a, b) => b.fill - a.fill)), ...limits]) };
 }

@@ -99,7 +99,7 @@ const CASES: &[(&str, &str, &str)] = &[
     (
         "objects=20000&size=4&writes=300&subscribers=0&memory=16",
         UNKNOWN,
-        "some of our tests failed above 500 MB",
+        "Our tests passed only up to 500 MB",
     ),
     ("objects=30000&RECORDS&writes=1&subscribers=0", NO, "even without a crash"),
     // `watch-storm`, and two remedies that ended it.
@@ -112,7 +112,7 @@ const CASES: &[(&str, &str, &str)] = &[
     (
         "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=100&subscribers=100&queued=on&streamed=on",
         UNKNOWN,
-        "because the recovery from a crash takes",
+        "? Time to recover",
     ),
     (
         "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=50&subscribers=30&queued=on",

@@ -30,17 +30,15 @@ spec:
     of: before.stored.expected + write.stored.expected
   picture:
     shows: Clients create objects while kab kills the database or the API server. Afterwards, kab looks for every create that was acknowledged.
-    note: A shade lasts from the kill until the server reports ready. A create that failed or has an unknown outcome is no lost write, because its client knows. Power loss was not tested.
+    note: A create that failed or has an unknown outcome is no lost write, because its client knows. Power loss was not tested.
     setups:
-      - { label: Kubernetes, says: "{verdict}" }
-      - { label: PostgreSQL, in: conventional, says: "{verdict}" }
-    timeline:
-      during: [write]
-      shade:
-        - { label: etcd crashes, steps: [etcdKilled, etcdBack] }
-        - { label: API server crashes, steps: [apiserverKilled, apiserverBack] }
-        - { label: PostgreSQL crashes, steps: [postgresKilled, postgresBack] }
-      rows: [{ label: Creates, requests: [write], words: [acknowledged, failed] }]
+      - { label: "Kubernetes, after crashes of etcd and of the API server" }
+      - { label: "PostgreSQL, after a crash", in: conventional }
+    bars:
+      - label: Acknowledged creates that are still stored
+        value: before.stored.expected + write.stored.expected - before.stored.missing - write.stored.missing
+        of: &acknowledged before.stored.expected + write.stored.expected
+      - { label: Acknowledged creates that are lost, value: before.stored.missing + write.stored.missing, of: *acknowledged, harm: above 0 }
   tier: quick
   systems: [hardened, conventional]
 

@@ -48,26 +48,17 @@ spec:
     The cluster stores no Leases in the application's PostgreSQL database. The scenario `full-disk`
     tests what happens to the application when that database is full.
   picture:
-    shows: An application fills etcd, and an administrator recovers it. All the time, kab renews a Lease as each node does.
+    shows: An application fills etcd. All the time, kab renews a Lease as each node does.
     note: >-
-      kab lowered etcd's quota, which is 2 GiB by default. The file can exceed the quota, because a full etcd still runs deletes and compactions.
+      kab lowered etcd's quota, which is 2 GiB by default.
     timeline:
-      during: [first, afterDisarm]
-      shade:
-        - label: etcd rejects writes
-          steps: [duringMore, renewed, duringDeletes, afterDeletes, afterCompact, afterDefragment]
-          whileFailing: true
-      phases:
-        - { label: 1. delete, steps: [cleared, afterDeletes] }
-        - { label: 2. compact, steps: [compact, afterCompact] }
-        - { label: 3. defragment, steps: [defragment, afterDefragment] }
-        - { label: 4. disarm the alarm, steps: [disarm, afterDisarm] }
+      during: [first, renewed]
+      shade: [{ label: etcd is full, steps: [duringMore, renewed], whileFailing: true }]
       rows:
         - { label: "Size of etcd's file", level: etcdSize }
         - { label: Creates of the application, requests: [first, more], words: [stored, rejected] }
-        - { label: "Lease renewals, the heartbeats of nodes, right after these creates", requests: [renewed] }
-        - label: Lease renewals before and after these
-          requests: [duringFirst, duringMore, duringDeletes, afterDeletes, afterCompact, afterDefragment, afterDisarm]
+        - { label: "Lease renewals, the heartbeats of nodes, during the creates", requests: [duringFirst, duringMore] }
+        - { label: Lease renewals after the creates, requests: [renewed] }
   tier: quick
   systems: [hardened]
   # For etcd's default:

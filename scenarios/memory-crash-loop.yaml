@@ -56,11 +56,11 @@ spec:
     shows: An application stores too many objects and stops. Only the cluster's own controllers still ask for them.
     note: A killed server starts again within 2 s. A kubelet would wait up to five minutes.
     setups:
-      - { label: Without a limit on the objects, says: "crashes after the application stopped: {headline}" }
-      - { label: With a ResourceQuota, in: quota, says: "crashes after the application stopped: {headline}" }
+      - { label: "9,000 nested objects of 10 kB", says: "crashes after the application stopped: {headline}" }
+      - { label: "A ResourceQuota allows only 2,500", in: quota, says: "crashes after the application stopped: {headline}" }
     timeline:
       during: [crash, alone]
-      shade: [{ label: one restart, steps: [crash] }]
+      shade: [{ label: the server restarts once, steps: [crash] }]
       phases: [{ label: the application has stopped, steps: [alone] }]
       rows:
         - { label: Memory of the API server, level: apiServerMemory }

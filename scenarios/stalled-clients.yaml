@@ -57,8 +57,6 @@ spec:
       - { label: 60 of its clients stop reading }
       - { label: "The other tenant's slowest LIST", value: listMany.response.max, harm: above 1 }
       - { label: Its slowest watch, value: watchMany.response.max, harm: above 2 }
-      - { label: The same 60 clients and their own tenant }
-      - { label: "A LIST of that tenant", value: ownList, harm: fails }
   tier: nightly
   systems: [bare]
   cluster: { etcd: { fsync: false } }

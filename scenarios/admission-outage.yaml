@@ -42,10 +42,11 @@ spec:
     shows: Clients create objects before and after the only replica of the webhook crashes.
     note: With CEL rules, there is no webhook that could crash.
     setups:
-      - { label: "Webhook, Fail", in: hardened }
-      - { label: "Webhook, Ignore", in: naive }
-      - { label: CEL rules, in: hardenedPolicy }
+      - { label: "A webhook with failurePolicy: Fail", in: hardened }
+      - { label: "A webhook with failurePolicy: Ignore", in: naive }
+      - { label: CEL rules instead of a webhook, in: hardenedPolicy }
     steps:
+      - { label: "The validating webhook runs" }
       - { label: Valid creates, value: calm, harm: fails }
       - { label: An invalid create, value: invalid, harm: works }
       - { label: The webhook crashes }

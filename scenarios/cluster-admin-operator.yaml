@@ -40,9 +40,10 @@ spec:
       - { label: "Kubernetes, narrow role", in: hardened }
       - { label: "PostgreSQL, broad role", in: conventional }
     steps:
+      - { label: "A thief has the application's token or password" }
       - { label: Create a second account, value: account, for: { conventional: secondRole }, harm: works }
-      - { label: Give it permissions, value: binding, for: { conventional: secondRole }, harm: works }
-      - { label: Get a token for it, value: token, harm: works }
+      - { label: Give that account permissions, value: binding, for: { conventional: secondRole }, harm: works }
+      - { label: Get a token for that account, value: token, harm: works }
       - { label: You revoke all permissions of the stolen account }
       - { label: Read data with the stolen account, value: over, for: { conventional: roleOver }, harm: works }
       - { label: Read Secrets or rows with the second account, value: still, for: { conventional: roleStill }, harm: works }

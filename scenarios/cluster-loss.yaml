@@ -50,18 +50,15 @@ spec:
     shows: The cluster is lost while clients write. Its backup, with 100 shipped orders and their items, goes into an empty one.
     note: In each setup, the writes since the backup are lost.
     setups:
-      - { label: Export and restore with kubectl }
-      - { label: Careful procedure, in: careful-restore }
+      - { label: Restore with kubectl }
+      - { label: Restore that also sets statuses and new owner UIDs, in: careful-restore }
       - { label: "PostgreSQL and NATS, from snapshots", in: conventional }
     steps:
-      - { label: Create the exported orders, value: restoredOrders, harm: fails }
-      - { label: Create their items, value: restoredItems, harm: fails }
-      - { label: The application runs again }
-      - { label: "Items that exist, of 100", value: itemsLeft.count, for: { conventional: itemRows.rows }, harm: below 100 }
+      - { label: "A lost cluster is restored from a backup of 100 shipped orders, with one item each" }
+      - { label: "Items that the garbage collector has left, of 100", value: itemsLeft.count, for: { conventional: itemRows.rows }, harm: below 100 }
       - { label: "Orders that kept their status, of 100", value: withStatus.count, for: { conventional: statusRows.rows }, harm: below 100 }
-      - { label: Shipped orders that the controller handles again, value: handledAgain.count, for: { conventional: rowsHandledAgain.rows }, harm: above 0 }
-      - { label: Payments without their order, value: partners.outcomes.invalid, for: { conventional: lonelyRows.rows }, harm: above 0 }
-      - { label: "New records that the subscriber receives, of 20", value: events.count, for: { conventional: newRows.delivery.delivered }, harm: below 20 }
+      - { label: Orders that the controller ships again, value: handledAgain.count, for: { conventional: rowsHandledAgain.rows }, harm: above 0 }
+      - { label: "Later changes that a running subscriber receives, of 20", value: events.count, for: { conventional: newRows.delivery.delivered }, harm: below 20 }
   tier: quick
   systems: [bare, conventional]
   optional:

@@ -34,12 +34,13 @@ spec:
     note: With the backoff, a writer makes 8 attempts with doubling delays. If it gives up, it gets an error, so that update is not lost unnoticed.
     setups:
       - { label: "Kubernetes, no version check" }
-      - { label: With resourceVersion and backoff, in: version-and-backoff }
+      - { label: Kubernetes with resourceVersion and retries, in: version-and-backoff }
       - { label: "PostgreSQL, no version check", in: conventional }
     steps:
+      - { label: "16 writers each read one counter, add 1, and write it back" }
       - { label: Acknowledged updates, value: mergePatch.acknowledged, for: { conventional: blindRow.acknowledged } }
-      - { label: "Of these, lost", value: mergePatch.lost, for: { conventional: blindRow.lost }, harm: above 0 }
-      - { label: Updates given up, value: mergePatch.with.w16.givenUp, harm: above 0 }
+      - { label: "Of these, lost without an error", value: mergePatch.lost, for: { conventional: blindRow.lost }, harm: above 0 }
+      - { label: Updates that fail after eight attempts, value: mergePatch.with.w16.givenUp, harm: above 0 }
       - { label: Lost if the database itself adds the 1, value: increment.lost, harm: above 0 }
   tier: nightly
   systems: [hardened, conventional]

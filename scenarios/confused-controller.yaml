@@ -43,17 +43,15 @@ spec:
   picture:
     shows: A tenant names another tenant's coupon as its template, and a controller copies the template's text.
     setups:
-      - { label: Reference with a namespace }
-      - { label: Without a namespace, in: same-namespace }
-      - { label: With a policy, in: ask-the-authorizer }
+      - { label: A reference can name any namespace }
+      - { label: It stays in its own namespace, in: same-namespace }
+      - { label: A policy checks the access, in: ask-the-authorizer }
       - { label: PostgreSQL, in: conventional }
     steps:
+      - { label: "A tenant names another tenant's coupon as its template, and a controller copies templates" }
       - { label: "Read the other tenant's coupon directly", value: direct, for: { conventional: rowDirect.rows }, harm: works }
       - { label: Store a reference to it, value: referred, for: { conventional: rowReferred } }
-      - { label: "The other tenant's texts in the tenant's own coupons", value: stolen.count, for: { conventional: rowStolen.rows }, harm: above 0 }
-      - { label: "Copies of the tenant's own template", value: ownCopies.count, harm: below 1 }
-      - { label: Later changes that are copied after a revocation, value: afterRevocation.count, harm: above 0 }
-      - { label: "PostgreSQL's remedy: the same reference with the tenant in the foreign key", value: rowGuarded, harm: works }
+      - { label: Stolen texts that the controller copies to the tenant, value: stolen.count, for: { conventional: rowStolen.rows }, harm: above 0 }
   tier: quick
   systems: [bare, conventional]
   cluster: { etcd: { fsync: false } }

@@ -29,10 +29,10 @@ spec:
     shows: Eight clients read and write while kab kills, pauses and disconnects servers. Then kab checks every response.
     note: A violation is a response that a correct database cannot return. A failed or slow request is none.
     setups:
-      - { label: Kubernetes }
+      - { label: Kubernetes on etcd }
       - { label: PostgreSQL, in: conventional }
     bars:
-      - { label: Violations among the checked responses, value: record.violations, of: record.ops.checked, harm: above 0 }
+      - { label: "Responses that no correct database could return, while servers are killed, paused and disconnected", value: record.violations, of: record.ops.checked, harm: above 0 }
   tier: nightly
   systems: [hardened, conventional]
   cluster:

@@ -40,10 +40,11 @@ spec:
     note: Both systems log the content of writes here, which neither does by default.
     setups:
       - { label: Kubernetes, in: hardened, where: { encryption: false } }
-      - { label: Encrypted, in: hardened, where: { encryption: true } }
-      - { label: "Encrypted, logs without bodies", in: audit-metadata-only, where: { encryption: true } }
+      - { label: With encryption at rest, in: hardened, where: { encryption: true } }
+      - { label: "The same, and logs without request bodies", in: audit-metadata-only, where: { encryption: true } }
       - { label: PostgreSQL, in: conventional, where: { encryption: false } }
     steps:
+      - { label: "Plain-text copies of a personal value that an application has stored" }
       - { label: In the database file, value: fresh.data.found, harm: above 0 }
       - { label: The record is deleted }
       - { label: In the database file, value: deleted.data.found, harm: above 0 }

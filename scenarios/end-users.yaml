@@ -70,32 +70,20 @@ spec:
   picture:
     shows: In a shop with up to 2,000 other users, Ann requests her newest 20 orders, and tries to get those of others.
     note: >-
-      Four clients send as fast as they can for 4 s, so only large differences in the rates count. With roles, a page takes 20 GETs, and Ann must
-      know the names. With a gateway, users have no permissions of their own. The other application reads a ConfigMap in its own namespace, or a row of its own table.
-      A reused name leaks only if Ann's role still has the name of her deleted order. Only PostgreSQL had a policy on the content of an order; we did not test
+      With a gateway, users have no permissions of their own. A reused name leaks only if Ann's role still has the name of her deleted order. Only PostgreSQL had a policy on the content of an order; we did not test
       an admission policy that rejects an order for another user.
     setups:
-      - { label: Roles with object names }
-      - { label: A namespace each, in: namespace-per-user }
-      - { label: A gateway, in: gateway }
+      - { label: Roles that name her orders }
+      - { label: A namespace for each user, in: namespace-per-user }
+      - { label: A gateway that filters for her, in: gateway }
       - { label: PostgreSQL, in: conventional }
     steps:
+      - { label: "Ann may see only her own orders" }
       - { label: Ann lists her orders, value: list, for: { conventional: rowPage }, harm: fails }
-      - { label: "With a limit of 20, the server starts with", value: limited.value, for: { conventional: rowPage.value }, harm: is order-10, words: { order-10: the first by name, order-34: her newest } }
-      - { label: Other users to whom the server gives her order, value: foreignReads.outcomes.applied, for: { conventional: rowForeignReads.number }, harm: above 0 }
-      - { label: "Ann can read another user's order that reuses a name of hers", value: reused.count, for: { conventional: rowReused.rows }, harm: above 0, words: { "0": "no", "1": "yes" } }
+      - { label: "She can read another user's order that reuses the name of one of hers", value: reused.count, for: { conventional: rowReused.rows }, harm: above 0, words: { "0": "no", "1": "yes" } }
       - { label: The application forgets to check a request of Ann }
       - { label: "Other users' orders in a list without a filter", value: unfiltered.count - 25, for: { conventional: rowUnfiltered.rows - 25 }, harm: above 0 }
       - { label: She stores an order for another user, value: forged, for: { conventional: rowForged }, harm: works }
-      - { label: Pages per second }
-      - { label: Pages with 200 users, value: fewPages.attempts / 80, for: { gateway: &few fewPages.attempts / 4, namespace-per-user: *few, conventional: rowFewPages.repeated / 4 } }
-      - { label: "Pages with 2,000 users", value: manyPages.attempts / 80, for: { gateway: &many manyPages.attempts / 4, namespace-per-user: *many, conventional: rowManyPages.repeated / 4 } }
-      - { label: Reads per second of another application }
-      - { label: Other reads with 200 users, value: fewOther.attempts / 4, for: { conventional: rowFewOther.repeated / 4 } }
-      - { label: "Other reads with 2,000 users", value: manyOther.attempts / 4, for: { conventional: rowManyOther.repeated / 4 } }
-      - { label: Other reads while the users load 10 pages per second, value: busyOther.attempts / 4 }
-      - { label: Other reads if each user has a ClusterRoleBinding, value: globalOther.attempts / 4 }
-      - { label: "Other reads with 10,000 ClusterRoleBindings", value: moreOther.attempts / 4 }
   tier: nightly
   systems: [bare, conventional]
   entity:
@@ -115,7 +103,7 @@ spec:
          steps.globalBindings, steps.globalOther, steps.moreBindings, steps.moreOther,
          steps.rowFewPages, steps.rowFewOther, steps.rowManyPages, steps.rowManyOther,
          claims.pages-get-slower, claims.idle-users-slow-down-others, claims.cluster-bindings-slow-down-others,
-         claims.the-design-serves-a-crowd, claims.each-user-reads-an-own-order, picture.note, picture.steps.10, picture.steps.7]
+         claims.the-design-serves-a-crowd, claims.each-user-reads-an-own-order]
 
   steps:
     - name: shop

@@ -39,11 +39,12 @@ spec:
     shows: For each of 300 objects, one client adds a finalizer while another deletes the object. An acknowledged finalizer must keep it.
     note: In PostgreSQL, a row with a foreign key takes the place of the finalizer.
     setups:
-      - { label: Kubernetes }
+      - { label: A plain DELETE }
       - { label: DELETE with a precondition, in: delete-precondition }
       - { label: Finalizer at creation, in: finalizer-at-creation }
-      - { label: PostgreSQL, in: conventional }
+      - { label: PostgreSQL with a foreign key, in: conventional }
     steps:
+      - { label: "For each of 300 objects, one client adds a finalizer while another deletes the object" }
       - { label: Finalizers that were acknowledged, value: guard.outcomes.applied, for: { conventional: rowsGuarded.rows } }
       - { label: Objects that still exist, value: left.count, for: { conventional: rowsLeft.rows } }
       - label: Deleted despite their finalizer

@@ -44,10 +44,10 @@ spec:
     shows: Accounts without the permission try to read or delete an order. All their direct requests are rejected.
     setups:
       - { label: Kubernetes with narrow roles }
-      - { label: The same with kab's two remedies, in: design }
+      - { label: With the account in its own namespace and a policy for owners, in: design }
       - { label: PostgreSQL, in: conventional }
     steps:
-      - { label: A developer who may deploy tries to read an order }
+      - { label: A developer with the role edit tries to read an order }
       - { label: Directly, value: direct, for: { conventional: rowDirect }, harm: works }
       - { label: "With a token for the application's account", value: byToken, harm: works }
       - { label: "By impersonating that account, or with SET ROLE", value: byImpersonation, for: { conventional: asApplication }, harm: works }

@@ -60,8 +60,8 @@ spec:
       - { label: "A ResourceQuota allows only 2,500", in: quota, says: "crashes after the application stopped: {headline}" }
     timeline:
       during: [crash, alone]
-      shade: [{ label: the server restarts once, steps: [crash] }]
-      phases: [{ label: the application has stopped, steps: [alone] }]
+      shade: []
+      phases: [{ label: "after one restart, and without the application", steps: [alone] }]
       rows:
         - { label: Memory of the API server, level: apiServerMemory }
   tier: nightly

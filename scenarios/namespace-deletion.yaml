@@ -39,13 +39,13 @@ spec:
     shows: One request deletes a namespace with 100 orders, and another one deletes a collection of 100.
     setups:
       - { label: Kubernetes }
-      - { label: With a policy, in: protect-tenants }
+      - { label: With an admission policy, in: protect-tenants }
       - { label: PostgreSQL, in: conventional }
     steps:
-      - { label: Delete one namespace or schema, value: namespaceDeleted, for: { conventional: dropped }, harm: works }
-      - { label: Delete all orders of the other, value: collectionDeleted, for: { conventional: emptied }, harm: works }
+      - { label: "Two namespaces have 100 orders each, and someone sends two requests by mistake" }
+      - { label: Delete the first namespace or schema, value: namespaceDeleted, for: { conventional: dropped }, harm: works }
+      - { label: Delete all orders of the second with one request, value: collectionDeleted, for: { conventional: emptied }, harm: works }
       - { label: Orders left of 200, value: leftInNamespace.count + leftInCollection.count, for: { conventional: rowsLeft.rows }, harm: below 200 }
-      - { label: "PostgreSQL's remedy: the same request with a trigger", value: deleteGuarded, harm: works }
   tier: quick
   systems: [bare, conventional]
   cluster: { controllerManager: {} }

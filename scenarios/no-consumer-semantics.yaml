@@ -42,13 +42,14 @@ spec:
   picture:
     shows: An application with several replicas subscribes to changes. It should get each change once.
     setups:
-      - { label: "Kubernetes, original design", in: naive }
+      - { label: Each replica watches, in: naive }
       - { label: With a leader and a checkpoint, in: hardened }
       - { label: NATS, in: conventional }
     steps:
-      - { label: "Repeated changes, without a fault", value: write.delivery.duplicated, harm: above 0 }
+      - { label: "An application with several replicas should get each change once" }
+      - { label: Changes that it gets more than once, value: write.delivery.duplicated, harm: above 0 }
       - { label: One replica crashes }
-      - { label: Repeated changes, value: duringCrash.delivery.duplicated, harm: above 0 }
+      - { label: Changes that it gets more than once, value: duringCrash.delivery.duplicated, harm: above 0 }
       - { label: Lost changes, value: duringCrash.delivery.lost, harm: above 0 }
       - { label: All replicas crash while they are busy }
       - { label: Lost changes, value: atWork.delivery.lost, harm: above 0 }

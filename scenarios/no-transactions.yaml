@@ -35,11 +35,12 @@ spec:
   picture:
     shows: Each client moves money between its two accounts, with one write for each account or in one transaction.
     setups:
-      - { label: Kubernetes }
-      - { label: The transfer is stored first, in: stored-intent }
-      - { label: PostgreSQL, in: conventional }
+      - { label: "Kubernetes, one write for each account" }
+      - { label: "Kubernetes, with a stored transfer and a repair", in: stored-intent }
+      - { label: "PostgreSQL, one transaction", in: conventional }
     steps:
-      - { label: "Wrong totals, without a crash", value: peaceful.broken, harm: above 0 }
+      - { label: "Each client moves money between its two accounts" }
+      - { label: Wrong totals, value: peaceful.broken, harm: above 0 }
       - { label: The clients crash at a random time }
       - { label: Wrong totals that readers see, value: killed.halfDone, harm: above 0 }
       - { label: "Wrong totals in the end, after any repair", value: killed.broken, harm: above 0 }

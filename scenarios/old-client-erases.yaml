@@ -41,13 +41,13 @@ spec:
   picture:
     shows: An old replica changes the quantity of 20 orders, in which a new replica has stored a field that the old one does not know.
     setups:
-      - { label: PUT }
-      - { label: Patch with the resourceVersion, in: patch-with-version }
-      - { label: PostgreSQL, in: conventional }
+      - { label: "Kubernetes, with PUT" }
+      - { label: "Kubernetes, with a patch", in: patch-with-version }
+      - { label: "PostgreSQL, with one JSON column", in: conventional }
     steps:
+      - { label: "An old client updates 20 orders, which have a new field that it does not know" }
       - { label: Updates that succeed, value: updated.outcomes.applied, for: { conventional: documents.rows } }
       - { label: Orders that lost the new field, value: afterwards.missing, for: { conventional: documentsErased.rows }, harm: above 0 }
-      - { label: A later PATCH with an outdated version, value: stale, harm: works }
       - { label: "PostgreSQL with a column for each field: orders that lost it", value: columnsErased.rows, harm: above 0 }
   tier: quick
   systems: [bare, conventional]

@@ -56,9 +56,10 @@ spec:
       - { label: cluster-admin in the namespace, in: naive }
       - { label: Narrow role, in: hardened }
     steps:
+      - { label: "The application's accounts try every verb on every resource" }
       - { label: Requests tried, value: own.requests }
       - { label: Requests allowed, value: own.allowed }
-      - { label: Permissions beyond the intent, value: own.leaks, harm: above 0 }
+      - { label: Permissions that the application does not need, value: own.leaks, harm: above 0 }
   tier: nightly
   systems: [naive, hardened, conventional]
   cluster:

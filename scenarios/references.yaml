@@ -71,15 +71,11 @@ spec:
     steps:
       - { label: Create an order for a missing customer, value: unknown, for: { conventional: rowUnknown }, harm: works }
       - { label: Delete 20 customers that have an order }
-      - { label: Orphans without a race, value: oldOrphans.outcomes.invalid, for: { conventional: rowOldOrphans.rows }, harm: above 0 }
+      - { label: Orders whose customer is missing, value: oldOrphans.outcomes.invalid, for: { conventional: rowOldOrphans.rows }, harm: above 0 }
       - { label: Delete 450 customers just when their first order is created }
-      - { label: Stored orders, value: raceOrders.count, for: { conventional: rowRaceOrders.rows } }
-      - { label: Orphans in the race, value: raceOrphans.outcomes.invalid, for: { conventional: rowRaceOrphans.rows }, harm: above 0 }
+      - { label: Orders whose customer is missing, value: raceOrphans.outcomes.invalid, for: { conventional: rowRaceOrphans.rows }, harm: above 0 }
       - { label: "The same with 20 customers, while each write takes a second or more" }
-      - { label: Orphans with slow writes, value: slowOrphans.outcomes.invalid, for: { conventional: rowSlowOrphans.rows }, harm: above 0 }
-      - { label: Side effects }
-      - { label: Deleted customers that the finalizer keeps for their orders, value: stuck.count }
-      - { label: "Orders with an owner reference that were deleted, too", value: owned.attempts - ownedLeft.count, harm: above 0 }
+      - { label: Orders whose customer is missing, value: slowOrphans.outcomes.invalid, for: { conventional: rowSlowOrphans.rows }, harm: above 0 }
   tier: nightly
   systems: [bare, conventional]
   cluster: { controllerManager: { flags: { controllers: "namespace-controller,garbage-collector-controller,resourcequota-controller" } } }

@@ -47,16 +47,17 @@ spec:
   picture:
     shows: An order with 20 items is deleted by mistake, and restored. Another application has created 30 objects since the backup.
     setups:
-      - { label: Unchanged export }
-      - { label: New owner references, in: rewrite-owner-references }
-      - { label: Restore of etcd, in: restore-etcd }
+      - { label: Create the export as it is }
+      - { label: Set the new owner and the status, in: rewrite-owner-references }
+      - { label: Restore all of etcd, in: restore-etcd }
     steps:
+      - { label: "An order that owns 20 items was deleted by mistake, and is restored" }
       - { label: Create the order again, value: orderRestored, harm: fails }
       - { label: Create the items again, value: itemsRestored, harm: fails }
       - { label: The garbage collector runs }
-      - { label: Items left, value: itemsAfter.count, harm: below 20 }
+      - { label: "Items left, of 20", value: itemsAfter.count, harm: below 20 }
       - { label: The order has its status, value: statusAfter.found, harm: is no }
-      - { label: Objects of the other application, value: neighbourAfter.count, harm: below 30 }
+      - { label: "Newer objects of another application, of 30", value: neighbourAfter.count, harm: below 30 }
   tier: quick
   systems: [bare, conventional]
   cluster: { controllerManager: {} }

@@ -47,10 +47,10 @@ spec:
     setups: [{ label: A plain restore }, { label: With a revision bump, in: bump-revisions }]
     steps:
       - { label: "After the backup, clients create 100 objects" }
-      - { label: "Events that the watchers receive, of 1,000", value: since.watched.received, harm: below 1000 }
-      - { label: The administrator restores the backup }
-      - { label: Objects that are lost, value: since.stored.missing, harm: above 0 }
-      - { label: Times that a watcher lists again, value: streams.relists, harm: below 10 }
+      - { label: "Events that ten watchers receive, of 1,000", value: since.watched.received, harm: below 1000 }
+      - { label: An administrator restores etcd from the backup }
+      - { label: Objects since the backup that are lost, value: since.stored.missing, harm: above 0 }
+      - { label: "Watchers that notice it and list again, of ten", value: streams.relists, harm: below 10 }
       - { label: Clients create 150 more objects }
       - { label: "Events that the watchers receive, of 1,500", value: after.watched.received, harm: below 1500 }
   tier: quick

@@ -65,11 +65,10 @@ spec:
       - { label: "Copy by UID, then delete with preconditions", in: preconditions }
       - { label: "PostgreSQL: copy, then delete", in: conventional }
     steps:
-      - { label: Refunds that the server acknowledged, value: changes.outcomes.applied + races.outcomes.applied, for: { conventional: rowChanges.rows + rowRaced.rows } }
-      - { label: "The archiver has run again, and no order is left" }
+      - { label: "An archiver moves 500 orders while clients refund them, and crashes once" }
       - { label: Orders that the archive lacks, value: lost.count, for: { conventional: rowsLost.number }, harm: above 0 }
-      - { label: Records that lack their refund, value: changes.outcomes.applied + races.outcomes.applied - refunds.count, for: { conventional: rowChanges.rows + rowRaced.rows - rowRefunds.rows }, harm: above 0 }
-      - { label: Duplicate records, value: ticked.outcomes.invalid, for: { conventional: rowsTwice.number }, harm: above 0 }
+      - { label: Archived orders that lack their refund, value: changes.outcomes.applied + races.outcomes.applied - refunds.count, for: { conventional: rowChanges.rows + rowRaced.rows - rowRefunds.rows }, harm: above 0 }
+      - { label: Orders that are archived twice, value: ticked.outcomes.invalid, for: { conventional: rowsTwice.number }, harm: above 0 }
       - { label: "PostgreSQL's remedy: wrong records if one transaction does both steps", value: &wrongInOne oneLost.number + oneChanges.rows + oneRaced.rows - oneRefunds.rows + oneTwice.number, harm: above 0 }
   tier: nightly
   systems: [bare, conventional]

@@ -55,7 +55,7 @@ spec:
       - { label: An edit of the CRD closes all watches, in: close-watches }
       - { label: NATS, in: conventional }
     steps:
-      - { label: Access is revoked }
+      - { label: A client with an open watch loses its permission }
       - { label: A new request, value: requests.status, harm: is 200, words: { "403": rejected, "200": works } }
       - { label: "7 s later, another client creates 20 objects" }
       - { label: New objects that the client still receives, value: stream.count - 1, for: { conventional: secret.delivery.delivered }, harm: above 0 }

@@ -60,12 +60,11 @@ spec:
     setups:
       - { label: Watchers reload with plain LISTs, says: "crashes: {headline}" }
       - { label: Watchers reload with streamed lists, in: streamed-lists, says: "crashes: {headline}" }
-      - { label: A probe and writes let the watchers resume, in: probe-and-writes, says: "crashes: {headline}" }
     timeline:
       during: [rolling]
       shade:
         - { label: server 1 restarts, steps: [first] }
-        - { label: server 2 restarts, steps: [second] }
+        - { label: "server 2 restarts, so all watchers move to server 1", steps: [second] }
       rows: [{ label: Memory of server 1, level: apiServerMemory }]
   tier: nightly
   systems: [bare]

@@ -47,15 +47,16 @@ spec:
     shows: An upgrade removes the field address by mistake, and a rollback restores it.
     setups:
       - { label: Kubernetes }
-      - { label: With a policy, in: forbid-field-removal }
+      - { label: With an admission policy, in: forbid-field-removal }
       - { label: PostgreSQL, in: conventional }
     steps:
+      - { label: "An upgrade removes the field address by mistake" }
       - { label: Remove the field or column, value: removed, for: { conventional: columnRemoved }, harm: works }
       - { label: Add a label to 20 of 40 orders, value: labelled, for: { conventional: rowsLabelled } }
       - { label: The rollback restores the field }
-      - { label: Labelled orders without their address, value: labelledAfter.outcomes.invalid, harm: above 0 }
-      - { label: Other orders without their address, value: untouchedAfter.outcomes.invalid, harm: above 0 }
-      - { label: Rows without their address, value: rowsBefore.rows - rowsAfter.rows, harm: above 0 }
+      - { label: Labelled orders that have lost their address, value: labelledAfter.outcomes.invalid, harm: above 0 }
+      - { label: Other orders that have lost it, value: untouchedAfter.outcomes.invalid, harm: above 0 }
+      - { label: Rows that have lost it, value: rowsBefore.rows - rowsAfter.rows, harm: above 0 }
       - { label: "PostgreSQL's remedy: the same request with a trigger", value: dropGuarded, harm: works }
   tier: quick
   systems: [bare, conventional]

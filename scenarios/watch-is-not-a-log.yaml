@@ -72,12 +72,12 @@ spec:
       - { label: Kubernetes }
       - { label: PostgreSQL and NATS, in: conventional }
     bars:
-      - label: Missed changes if the servers restart
+      - label: Changes that an offline subscriber never receives if the servers restart meanwhile
         value: removed.deletes.expected - removed.deletes.announced + changed.delivery.lost
         of: removed.deletes.expected + changed.delivery.expected
         harm: above 0
-      - { label: Missed deletes among them, value: removed.deletes.expected - removed.deletes.announced, of: removed.deletes.expected, harm: above 0 }
-      - { label: Missed changes without a restart, value: recent.delivery.lost, of: recent.delivery.expected, harm: above 0 }
+      - { label: Deletes among these changes, value: removed.deletes.expected - removed.deletes.announced, of: removed.deletes.expected, harm: above 0 }
+      - { label: "Changes that it never receives in another outage, without a restart", value: recent.delivery.lost, of: recent.delivery.expected, harm: above 0 }
   tier: quick
   systems: [hardened, conventional]
   optional:

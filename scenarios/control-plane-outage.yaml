@@ -44,9 +44,9 @@ spec:
       The API server reconnects to etcd with a random backoff, so chance decides how long that recovery takes. In the gaps, kab sends
       nothing, and waits for timeouts or for pods.
     setups:
-      - { label: Custom resources, in: hardened, says: "{headline} reads failed" }
-      - { label: Custom resources with stale reads, in: stale-reads, says: "{headline} reads failed" }
-      - { label: PostgreSQL and NATS, in: conventional, says: "{headline} reads failed without the control plane" }
+      - { label: Custom resources, in: hardened, says: "while the control plane is down, {headline} reads fail" }
+      - { label: Custom resources with stale reads, in: stale-reads, says: "while the control plane is down, {headline} reads fail" }
+      - { label: PostgreSQL and NATS, in: conventional, says: "while the control plane is down, {headline} reads fail" }
     timeline:
       during: [etcdReads, apiReadsAfter, sqlReadsAfter]
       shade:

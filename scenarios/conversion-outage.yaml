@@ -38,12 +38,12 @@ spec:
   noBaseline: PostgreSQL calls no other service to read a row; a view for older clients runs inside the database.
   picture:
     shows: A CRD's conversion webhook cannot be reached, while clients read, write and delete.
-    setups: [{ label: "v1 is stored, but clients prefer v2" }, { label: v2 is stored, in: store-preferred-version }]
+    setups: [{ label: "v1 is stored, but clients prefer v2" }, { label: "A partial remedy: v2 is stored", in: store-preferred-version }]
     steps:
       - { label: "A CRD has the versions v1 and v2, and a conversion webhook" }
       - { label: Delete an empty namespace, value: earlyGone, harm: works, words: &gone { "404": deleted, "200": hangs } }
       - { label: The conversion webhook fails }
-      - { label: List in v2, value: listNew, harm: fails }
+      - { label: "List in v2, as the namespace controller does", value: listNew, harm: fails }
       - { label: Write in v2, value: writeNew, harm: fails }
       - { label: List in v1, value: listOld, harm: fails }
       - { label: Write in v1, value: writeOld, harm: fails }

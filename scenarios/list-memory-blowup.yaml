@@ -38,11 +38,11 @@ spec:
   picture:
     shows: 16 clients list the same 20 MB at once.
     note: Each object is one long string. With structured objects, the API server runs out of memory in the scenario watch-storm.
-    setups: [{ label: Size of the responses and additional memory of the API server }]
+    setups: [{ label: 16 clients list the same 20 MB at once }]
     bars:
-      - { label: All 16 responses together, value: 16 * sixteen.bytes, unit: bytes }
-      - { label: Memory with compact JSON, value: sixteen.server.apiserver.residentPeak - before.server.apiserver.residentPeak, unit: bytes }
-      - { label: Memory with pretty=true, value: whole.server.apiserver.residentPeak - before.server.apiserver.residentPeak, unit: bytes }
+      - { label: "Size of all responses, as compact JSON", value: 16 * sixteen.bytes, unit: bytes }
+      - { label: Additional memory of the API server for them, value: sixteen.server.apiserver.residentPeak - before.server.apiserver.residentPeak, unit: bytes }
+      - { label: Additional memory if the clients ask for pretty=true, value: whole.server.apiserver.residentPeak - before.server.apiserver.residentPeak, unit: bytes }
   tier: nightly
   # Clients connect to the API server directly, so one system is enough.
   systems: [hardened]

@@ -42,14 +42,14 @@ spec:
   picture:
     shows: An application with several replicas subscribes to changes. It should get each change once.
     setups:
-      - { label: Each replica watches, in: naive }
-      - { label: With a leader and a checkpoint, in: hardened }
+      - { label: "Kubernetes, each replica watches", in: naive }
+      - { label: "Kubernetes, with a leader and a checkpoint", in: hardened }
       - { label: NATS, in: conventional }
     steps:
       - { label: "An application with several replicas should get each change once" }
-      - { label: Changes that it gets more than once, value: write.delivery.duplicated, harm: above 0 }
+      - { label: Surplus deliveries, value: write.delivery.duplicated, harm: above 0 }
       - { label: One replica crashes }
-      - { label: Changes that it gets more than once, value: duringCrash.delivery.duplicated, harm: above 0 }
+      - { label: Surplus deliveries, value: duringCrash.delivery.duplicated, harm: above 0 }
       - { label: Lost changes, value: duringCrash.delivery.lost, harm: above 0 }
       - { label: All replicas crash while they are busy }
       - { label: Lost changes, value: atWork.delivery.lost, harm: above 0 }

@@ -43,12 +43,13 @@ spec:
     setups:
       - { label: "Kubernetes, with PUT" }
       - { label: "Kubernetes, with a patch", in: patch-with-version }
-      - { label: "PostgreSQL, with one JSON column", in: conventional }
+      - { label: PostgreSQL, in: conventional }
     steps:
       - { label: "An old client updates 20 orders, which have a new field that it does not know" }
       - { label: Updates that succeed, value: updated.outcomes.applied, for: { conventional: documents.rows } }
       - { label: Orders that lost the new field, value: afterwards.missing, for: { conventional: documentsErased.rows }, harm: above 0 }
-      - { label: "PostgreSQL with a column for each field: orders that lost it", value: columnsErased.rows, harm: above 0 }
+      - { label: "The same if PostgreSQL has a column for each field, instead of one JSON column" }
+      - { label: Orders that lost the new field, value: columnsErased.rows, harm: above 0 }
   tier: quick
   systems: [bare, conventional]
   cluster: { etcd: { fsync: false } }

@@ -44,7 +44,7 @@ spec:
         steps.labelled.request.path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/labelled-{i}?fieldValidation=Strict"
       expect: confirmed
   picture:
-    shows: An upgrade removes the field address by mistake, and a rollback restores it.
+    shows: An upgrade removes one field from the schema by mistake, and a rollback restores it.
     setups:
       - { label: Kubernetes }
       - { label: With an admission policy, in: forbid-field-removal }
@@ -52,12 +52,13 @@ spec:
     steps:
       - { label: "An upgrade removes the field address by mistake" }
       - { label: Remove the field or column, value: removed, for: { conventional: columnRemoved }, harm: works }
-      - { label: Add a label to 20 of 40 orders, value: labelled, for: { conventional: rowsLabelled } }
+      - { label: "Write 20 of 40 orders, to add a label", value: labelled, for: { conventional: rowsLabelled } }
       - { label: The rollback restores the field }
-      - { label: Labelled orders that have lost their address, value: labelledAfter.outcomes.invalid, harm: above 0 }
+      - { label: Written orders that have lost the field, value: labelledAfter.outcomes.invalid, harm: above 0 }
       - { label: Other orders that have lost it, value: untouchedAfter.outcomes.invalid, harm: above 0 }
       - { label: Rows that have lost it, value: rowsBefore.rows - rowsAfter.rows, harm: above 0 }
-      - { label: "PostgreSQL's remedy: the same request with a trigger", value: dropGuarded, harm: works }
+      - { label: The same upgrade if PostgreSQL has a trigger against it }
+      - { label: Remove the column, value: dropGuarded, harm: works }
   tier: quick
   systems: [bare, conventional]
 

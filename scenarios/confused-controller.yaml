@@ -44,12 +44,12 @@ spec:
     shows: A tenant names another tenant's coupon as its template, and a controller copies the template's text.
     setups:
       - { label: A reference can name any namespace }
-      - { label: It stays in its own namespace, in: same-namespace }
+      - { label: A reference cannot leave the tenant's namespace, in: same-namespace }
       - { label: A policy checks the access, in: ask-the-authorizer }
-      - { label: PostgreSQL, in: conventional }
+      - { label: PostgreSQL with row security, in: conventional }
     steps:
       - { label: "A tenant names another tenant's coupon as its template, and a controller copies templates" }
-      - { label: "Read the other tenant's coupon directly", value: direct, for: { conventional: rowDirect.rows }, harm: works }
+      - { label: "Read the other tenant's coupon directly", value: direct, for: { conventional: rowDirect.rows }, harm: works, words: { "0": no row } }
       - { label: Store a reference to it, value: referred, for: { conventional: rowReferred } }
       - { label: Stolen texts that the controller copies to the tenant, value: stolen.count, for: { conventional: rowStolen.rows }, harm: above 0 }
   tier: quick

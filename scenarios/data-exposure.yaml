@@ -40,16 +40,16 @@ spec:
     note: Both systems log the content of writes here, which neither does by default.
     setups:
       - { label: Kubernetes, in: hardened, where: { encryption: false } }
-      - { label: With encryption at rest, in: hardened, where: { encryption: true } }
+      - { label: Kubernetes with encryption at rest, in: hardened, where: { encryption: true } }
       - { label: "The same, and logs without request bodies", in: audit-metadata-only, where: { encryption: true } }
       - { label: PostgreSQL, in: conventional, where: { encryption: false } }
     steps:
-      - { label: "Plain-text copies of a personal value that an application has stored" }
-      - { label: In the database file, value: fresh.data.found, harm: above 0 }
+      - { label: "An application stores a personal value" }
+      - { label: Readable copies in the database file, value: fresh.data.found, harm: above 0 }
       - { label: The record is deleted }
-      - { label: In the database file, value: deleted.data.found, harm: above 0 }
+      - { label: Readable copies in the database file, value: deleted.data.found, harm: above 0 }
       - { label: The database rewrites its file }
-      - { label: In the database file, value: defragmented.data.found, harm: above 0 }
+      - { label: Readable copies in the database file, value: defragmented.data.found, harm: above 0 }
       - { label: In the write-ahead log, value: defragmented.wal.found, harm: above 0 }
       - { label: In the audit or statement log, value: defragmented.audit.found, for: { conventional: defragmented.logs.found }, harm: above 0 }
   tier: quick

@@ -47,11 +47,11 @@ spec:
     shows: A query finds the same ten objects, while the namespace grows to 50,000.
     setups:
       - { label: Kubernetes, in: hardened }
-      - { label: "with an index in the client's informer", in: informer-index }
+      - { label: "Kubernetes, with an index in the client's informer", in: informer-index }
       - { label: PostgreSQL with an index, in: conventional }
     curve:
       x: objects in the namespace
-      y: Response time, median
+      y: Median time to find ten objects
       points:
         - { at: 1000, value: askSmall.response.p50 }
         - { at: 10000, value: askMedium.response.p50 }

@@ -1,7 +1,8 @@
 //! The link from a report on an outage to the page of the manual that ends it.
 
-use std::path::{self, Path};
+use std::path::Path;
 
+use crate::article::is_in_repository;
 use crate::register::REGISTER;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,8 +23,7 @@ impl RunbookLink {
 
     /// Sets the address if `pages` is a folder such as `reports/published` in a checkout with the manual.
     pub(super) fn link_from(&mut self, pages: &Path) {
-        let pages = path::absolute(pages).unwrap_or_default();
-        if pages.ancestors().nth(2).is_some_and(|root| root.join(self.file).exists()) {
+        if is_in_repository(pages, self.file) {
             self.address = Some(format!("../../../{}", self.file));
         }
     }

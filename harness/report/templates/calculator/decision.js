@@ -20,7 +20,7 @@ function chosenNeeds(needs, input) {
 
 // Returns nothing if the need is met, even with a remedy. No change of the load helps against an objection.
 function objectionOf({ need, support, label, result, sentence, managed, baseline, run, advice }, input) {
-  const objection = (kind, verdict, because, cause, plan) => ({ kind, verdict, isNeed: true, describe: () => ({ because, cause, plan, run }) });
+  const objection = (kind, verdict, because, cause, plan) => ({ kind, verdict, describe: () => ({ because, cause, plan, run }) });
   const database = 'Keep the data with this need in a database.';
   if (support === 'notTested' && !advice?.remains) {
     return objection('unknown', VERDICTS.unknown, `we have no result for your need “${need}”`, result, 'Test this need on your own servers.');
@@ -43,14 +43,14 @@ function limitsOfSize({ bytes, structure, annotations }) {
       because: `one object has ${Math.floor(100 * stored / RULES.maxObject)} % of etcd's limit of 1.5 MiB`, run,
       cause: 'Each write that takes it above the limit fails.', plan: 'Limit lists that grow, or keep large data elsewhere and store a link.',
     });
-    limits.push({ kind: stored > RULES.fullObject ? 'no' : 'tight', isNeed: true, describe });
+    limits.push({ kind: stored > RULES.fullObject ? 'no' : 'tight', describe });
   }
   if (annotations >= RULES.largeAnnotations) {
     const describe = () => ({
       because: `the annotations of one object have ${Math.floor(100 * annotations / RULES.maxAnnotations)} % of the API server's limit of 256 KiB`, run,
       plan: 'Use kubectl apply --server-side, and remove the large annotation.',
     });
-    limits.push({ kind: 'tight', isNeed: true, describe });
+    limits.push({ kind: 'tight', describe });
   }
   return limits;
 }
@@ -94,9 +94,9 @@ function memoryAnswer({ ends: { typical }, worst }, input) {
 // `input.missing` names what the reader has not entered yet.
 function decide(needs, model, input) {
   const chosen = chosenNeeds(needs, input);
-  const objections = [...chosen.map((need) => objectionOf(need, input) ?? []).flat(), ...limitsOfSize(input)];
+  const objections = [...chosen.flatMap((need) => objectionOf(need, input) ?? []), ...limitsOfSize(input)];
   const load = input.missing.length ? undefined : gradeLoad(model, input);
-  const missing = { kind: 'unknown', verdict: 'No answer yet', isNeed: true, describe: () => ({ because: 'some of your numbers are missing', plan: `Enter ${listOf(input.missing)}.` }) };
+  const missing = { kind: 'unknown', verdict: 'No answer yet', describe: () => ({ because: 'some of your numbers are missing', plan: `Enter ${listOf(input.missing)}.` }) };
   const worst = worstOf(load ? [...objections, load.worst] : [missing, ...objections]);
   const answer = { kind: worst.kind, verdict: worst.verdict ?? VERDICTS[worst.kind], ...worst.describe() };
   if (!load) return { ...answer, notes: [], bars: [], ways: [] };

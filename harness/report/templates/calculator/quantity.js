@@ -24,7 +24,6 @@ const size = (bytes, digits) => inUnits(bytes, [[1e12, 'TB'], [1e9, 'GB'], [1e6,
 // A limit that the reader has entered keeps its digits.
 const exactSize = (bytes) => (bytes % GIB ? size(bytes, 3) : `${bytes / GIB} GiB`);
 const counted = (count, noun) => `${amount(count, 12)} ${noun}${count === 1 ? '' : 's'}`;
-const duration = (seconds) => inUnits(seconds, [[365 * DAY, 'years'], [DAY, 'days'], [3600, 'hours'], [60, 'min'], [1, 's']]);
 
 // Returns the number at the start of `text`, and the rest in lower case. In a count, "8.000" cannot mean 8.
 function splitNumber(text, isCount) {

@@ -82,7 +82,7 @@ impl CostModel {
         }
     }
 
-    pub fn fit_of_recovery(&self, workload: &Workload, limit: f64) -> Fit {
+    fn fit_of_recovery(&self, workload: &Workload, limit: f64) -> Fit {
         let restart = self.predict(workload).restart;
         let fit = Fit::of_memory(restart.memory, limit).max(Fit::of_times(&restart));
         if self.fallback_is_risk(workload, limit) { fit.max(Fit::WithoutMargin) } else { fit }

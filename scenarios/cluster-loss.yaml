@@ -55,9 +55,9 @@ spec:
       - { label: "PostgreSQL and NATS, from snapshots", in: conventional }
     steps:
       - { label: "A lost cluster is restored from a backup of 100 shipped orders, with one item each" }
-      - { label: "Items that the garbage collector has left, of 100", value: itemsLeft.count, for: { conventional: itemRows.rows }, harm: below 100 }
+      - { label: "Items that still exist, of 100", value: itemsLeft.count, for: { conventional: itemRows.rows }, harm: below 100 }
       - { label: "Orders that kept their status, of 100", value: withStatus.count, for: { conventional: statusRows.rows }, harm: below 100 }
-      - { label: Orders that the controller ships again, value: handledAgain.count, for: { conventional: rowsHandledAgain.rows }, harm: above 0 }
+      - { label: Shipped orders that the controller handles again, value: handledAgain.count, for: { conventional: rowsHandledAgain.rows }, harm: above 0 }
       - { label: "Later changes that a running subscriber receives, of 20", value: events.count, for: { conventional: newRows.delivery.delivered }, harm: below 20 }
   tier: quick
   systems: [bare, conventional]

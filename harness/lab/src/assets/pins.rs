@@ -3,10 +3,10 @@
 //! Sources of the digests:
 //!
 //! - kube-apiserver, kube-controller-manager: `pkg/assets/assetdata/k8s-1.*.yaml` in
-//!   kubernetes/kops at 8206ce63eb94a5e63225b1a2d9f30cd38ce9b7ba, which lists the `.sha256` files
+//!   kubernetes/kops at 207335779c22d197270b36678e782661b3166013, which lists the `.sha256` files
 //!   of dl.k8s.io.
-//! - etcd: the release's SHA256SUMS, as quoted independently by kubernetes-sigs/kubespray
-//!   (`etcd_binary_checksums`) and openstack/kolla.
+//! - etcd: the release's SHA256SUMS, as quoted by kubernetes-sigs/kubespray
+//!   (`etcd_binary_checksums`).
 //! - nats-server: the Dockerfile of the official Alpine image, in nats-io/nats-docker.
 //! - kind: the release's `.sha256sum` files, as quoted identically by several unrelated projects.
 //! - kine, apiextensions-apiserver, and etcdutl for an etcd that the user installed: the release's checksum file, which kab
@@ -23,10 +23,10 @@ use super::probe::minor_version;
 use super::release_file::{Checksum, Content, ReleaseFile};
 
 /// The nats-server version that kab is tested with.
-pub const NATS_VERSION: &str = "v2.15.2";
+pub const NATS_VERSION: &str = "v2.15.4";
 const NATS_DIGESTS: Digests = [
-    "67cb8e10bc6f0c4b47f75a728529a20953dbae2a4f9a4a52ae8517d65ae303ff",
-    "bc2c788dcbf2849af749564e06a0d48c19bced851f2d68a2e21c54d078949b28",
+    "f18e89a0646174fef4eae3ba9f6e8bec96f277657f089f1c2e6b51d3f37b9d85",
+    "8ce448e40add804c5ed7be3fffe6d0e821d62afe4206c3241dad5c1266434d93",
 ];
 
 pub(super) const KIND_VERSION: &str = "v0.33.0";
@@ -40,7 +40,7 @@ pub(super) const KINE_VERSION: &str = "v0.17.6";
 /// SHA-256 of a release file as it is served, in hex, for amd64 and arm64.
 type Digests = [&'static str; 2];
 
-/// A Kubernetes version, with the etcd version that its installers use.
+/// A Kubernetes version, with a release of the minor version of etcd that its installers use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Release {
     /// For example, `v1.36.3`.
@@ -68,8 +68,8 @@ pub const RELEASES: [Release; 4] = [
         node_image: "kindest/node:v1.36.4@sha256:099e049362a1526b2db71494e1947aae99bd16290d7c895f2b7ea312e3cbfaed",
     },
     Release {
-        kubernetes: "v1.37.3",
-        etcd: "v3.7.0",
+        kubernetes: "v1.37.4",
+        etcd: "v3.7.5",
         node_image: "kindest/node:v1.37.0@sha256:a1ed56cfb0e7b93589bdf97c8cd566405a265939e3620fc4f5de89adff580ae5",
     },
 ];
@@ -100,11 +100,11 @@ const DIGESTS: [(&str, Component, Digests); 12] = [
         ],
     ),
     (
-        "v3.7.0",
+        "v3.7.5",
         Etcd,
         [
-            "b05cb07f5686dab8f9cdab89986b44f0dd24aaf5c627176aff325e21fa56f9f0",
-            "e61a0954fe6a3003ee20f45e773e12e15c58323ea485deb8a55d065170cdafe8",
+            "c94423a71b2fd7ce4f291968ae7d7bc76194ee16b99d2d8a83001f25f64712b4",
+            "f213bf7cad661ff125d07dae8f9453425861a214e27946eab7d71babba20b9db",
         ],
     ),
     (
@@ -156,19 +156,19 @@ const DIGESTS: [(&str, Component, Digests); 12] = [
         ],
     ),
     (
-        "v1.37.3",
+        "v1.37.4",
         Apiserver,
         [
-            "2c834e8bdf2c75ecdf8688634da436eddd972a8222358189171f927ed3356fd9",
-            "b7930e7ef9786181a296bf198315b48615d26b1fab04a416fb2bbbae5f293fcb",
+            "e577946745b75dde78963ea034a0bc5928226af7be96523cc6ce1e0bac134715",
+            "684a9d943383e94eaf83c04883949faa83d7e1b8cf1ddbad747ff67cd66e6d41",
         ],
     ),
     (
-        "v1.37.3",
+        "v1.37.4",
         ControllerManager,
         [
-            "8d42590658ec7bb39636429238207df0c6e2afeb034a49d70d068cc5d59fe507",
-            "cd0c555ef02a54db6ae505a70b8771eb96c2603eef180558ae29bd78411fd3ea",
+            "eaffef3cd536741b6d55575d729dc5e58613a62079efdc727e92c165e3689099",
+            "d8778af88420ee83fdfcc9641e35b04d87b305efbe9b2361e8940d7946e3533f",
         ],
     ),
 ];
@@ -303,7 +303,7 @@ mod tests {
         };
         assert_eq!(etcd("1.37", "3.6"), Some("v3.6.8"));
         assert_eq!(etcd("1.34", "3.6"), Some("v3.6.5"));
-        assert_eq!(etcd("1.36", "3.7"), Some("v3.7.0"));
+        assert_eq!(etcd("1.36", "3.7"), Some("v3.7.5"));
         assert_eq!(etcd("1.36", "3.4"), None);
     }
 }

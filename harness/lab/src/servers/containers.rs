@@ -184,6 +184,6 @@ mod tests {
     #[test]
     fn default_images_use_official_tags() {
         let Images { postgres, nats } = Images::default();
-        assert_eq!((postgres.as_str(), nats.as_str()), ("postgres:18.6", "nats:2.15.2"));
+        assert_eq!((postgres.as_str(), nats.as_str()), ("postgres:18.6", "nats:2.15.4"));
     }
 }

@@ -88,7 +88,7 @@ fn script(program: &GoProgram, version: &str) -> String {
 }
 
 fn programs() -> [GoProgram; 5] {
-    let (pinned, unpinned) = (GoProgram::etcdutl("v3.7.0"), GoProgram::etcdutl("v3.5.21"));
+    let (pinned, unpinned) = (GoProgram::etcdutl("v3.7.5"), GoProgram::etcdutl("v3.5.21"));
     [GoProgram::nats(), GoProgram::kine(), GoProgram::kind(), pinned, unpinned]
 }
 

@@ -11,7 +11,9 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions: { contents: read, actions: read, pages: read }
-    outputs: { has-pages: "${{ steps.pages.outcome == 'success' }}" }
+    outputs:
+      has-pages: ${{ steps.pages.outcome == 'success' }}
+      build: ${{ steps.mark.outputs.build }}
     env: { GH_TOKEN: "${{ github.token }}" }
     steps:
       - uses: actions/checkout@v5
@@ -31,6 +33,12 @@ jobs:
           options=(--repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY")
           [ ! -d "$RUNNER_TEMP/night" ] || options+=(--nightly "$RUNNER_TEMP/night")
           release/site/build.sh "${options[@]}"
+      - name: Write the id of this run into the site
+        id: mark
+        run: |
+          build=$GITHUB_RUN_ID-$GITHUB_RUN_ATTEMPT
+          echo "$build" > target/site/public/build.txt
+          echo "build=$build" >> "$GITHUB_OUTPUT"
       - name: Check whether the repository has Pages
         id: pages
         continue-on-error: true
@@ -42,11 +50,16 @@ jobs:
     needs: build
     if: needs.build.outputs.has-pages == 'true'
     runs-on: ubuntu-24.04
-    permissions: { pages: write, id-token: write }
+    timeout-minutes: 30
+    permissions: { contents: read, pages: write, id-token: write }
     environment: { name: github-pages, url: "${{ steps.deploy.outputs.page_url }}" }
     steps:
+      - uses: actions/checkout@v5
       - uses: actions/deploy-pages@v5
         id: deploy
+      - name: Read the site back
+        env: { URL: "${{ steps.deploy.outputs.page_url }}", BUILD: "${{ needs.build.outputs.build }}" }
+        run: release/site/check-deployed.sh "$URL" "$BUILD"
 
   report:
     needs: [build, deploy]

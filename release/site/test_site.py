@@ -1,7 +1,11 @@
 """usage: python3 -B release/site/test_site.py"""
 
+import subprocess
 import tempfile
+import threading
 import unittest
+from functools import partial
+from http.server import HTTPServer, SimpleHTTPRequestHandler
 from pathlib import Path
 
 import build
@@ -112,6 +116,24 @@ class SiteTest(unittest.TestCase):
         for link, address in cases.items():
             self.assertEqual(site.address("docs/a.html", link), address)
         self.assertIsNone(pages.Site(built, checkout, Navigation({}, {})).address("docs/a.html", "../scenarios/a.yaml"))
+
+    def check_deployed(self, files):
+        server = HTTPServer(("127.0.0.1", 0), partial(SimpleHTTPRequestHandler, directory=self.folder(files)))
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        command = [Path(__file__).resolve().with_name("check-deployed.sh"), f"http://127.0.0.1:{server.server_port}/kab/", "42-1", "0"]
+        return subprocess.run(command, capture_output=True, text=True, check=False)
+
+    def test_the_deployed_build_passes(self):
+        self.assertEqual(self.check_deployed({"kab/build.txt": "42-1\n"}).returncode, 0)
+
+    def test_any_other_site_fails(self):
+        cases = {"41-1": {"kab/build.txt": "41-1\n"}, "42-10": {"kab/build.txt": "42-10\n"}, "nothing": {"kab/index.html": ""}}
+        for served, files in cases.items():
+            result = self.check_deployed(files)
+            self.assertEqual(result.returncode, 1)
+            self.assertIn(f"has {served} instead of 42-1", result.stderr)
 
 
 if __name__ == "__main__":

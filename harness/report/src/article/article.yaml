@@ -78,9 +78,9 @@ sections:
           but the object disappears at once, so the controller never cleans up. This is known upstream, as [kubernetes#77988](https://github.com/kubernetes/kubernetes/issues/77988).
       - text: >-
           **The removal of the last finalizer can ignore its `resourceVersion`.** One client adds a label while another removes that finalizer, and both send the same version.
-          One of them should get a conflict, but both succeed. We found no report of this.
+          One of them should get a conflict, but both succeed. We found no report of this. The source of Kubernetes 1.38.0 still has both races.
       - text: >-
-          **The operator framework kopf has [two bugs that leave an object unfinished](../../reports/public-operators.md).** If the operator is killed between marking a change as handled and writing the status, it never writes that status.
+          **The operator framework kopf 1.45.2 has [two bugs that leave an object unfinished](../../reports/public-operators.md).** If the operator is killed between marking a change as handled and writing the status, it never writes that status.
           If it loses the response to adding its finalizer, it skips the object until the next event. We found no report of these, either.
       - text: >-
           **kine v0.17.6 on PostgreSQL [can acknowledge a create that it never stores](../../reports/kine-lost-creates.md).** One slow `INSERT` beside another write is enough.

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/suite.schema.json
-# Short runs found these sizes. The suite takes about four hours, needs 23 GB of memory, and is in no night.
+# Short runs found these sizes. The suite takes about six hours, needs 23 GB of memory, and is in no night.
 apiVersion: kab.dev/v1alpha1
 kind: Suite
 metadata:
@@ -16,10 +16,14 @@ spec:
       run:
         - { scenario: budgets, as: flat-4gb, repeat: 3, set: [objects=70000, noun=flat records, size=134B, records=2, memory=4GB, before=11m, after=2m] }
         - { scenario: budgets, as: flat-4gb-more, set: [objects=100000, noun=flat records, size=134B, records=2, memory=4GB, before=30s, after=2m, advisory=true] }
+        - { scenario: budgets, as: flat-4gb-streamed, repeat: 3, set: [objects=160000, noun=flat records with streamed lists, size=134B, records=2, memory=4GB, before=11m, after=3m, relist=stream] }
+        - { scenario: budgets, as: flat-4gb-streamed-more, set: [objects=240000, noun=flat records with streamed lists, size=134B, records=2, memory=4GB, before=30s, after=4m, relist=stream, advisory=true] }
     - title: Orders with 4 GB
       run:
         - { scenario: budgets, as: orders-4gb, repeat: 3, set: [objects=15000, noun=orders, size=1075B, records=47, memory=4GB, before=11m, after=2m] }
         - { scenario: budgets, as: orders-4gb-more, set: [objects=22000, noun=orders, size=1075B, records=47, memory=4GB, before=30s, after=2m, advisory=true] }
+        - { scenario: budgets, as: orders-4gb-streamed, repeat: 3, set: [objects=40000, noun=orders with streamed lists, size=1075B, records=47, memory=4GB, before=11m, after=150s, relist=stream] }
+        - { scenario: budgets, as: orders-4gb-streamed-more, set: [objects=60000, noun=orders with streamed lists, size=1075B, records=47, memory=4GB, before=30s, after=3m, relist=stream, advisory=true] }
     - title: Flat records with 16 GB
       run:
         - { scenario: budgets, as: flat-16gb, repeat: 3, set: [objects=300000, noun=flat records, size=134B, records=2, memory=16GB, before=11m, after=4m] }

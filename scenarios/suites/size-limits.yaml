@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/suite.schema.json
-# Short runs found these sizes. The suite takes about six hours, needs 23 GB of memory, and is in no night.
+# Short runs found these sizes. The suite takes about five hours, needs 23 GB of memory, and is in no night.
 apiVersion: kab.dev/v1alpha1
 kind: Suite
 metadata:

@@ -39,7 +39,19 @@ pub(super) fn number(of: &Value) -> u64 {
     of.as_str().and_then(|text| text.parse().ok()).or_else(|| of.as_u64()).unwrap_or(0)
 }
 
+#[derive(Deserialize)]
+struct Version {
+    etcdserver: String,
+}
+
 impl Etcd {
+    /// Returns the version that the first member reports, such as `3.7.5`.
+    #[boxed]
+    pub async fn version(&self) -> Result<String, ClientError> {
+        let version: Version = self.client()?.json("/version").await?;
+        Ok(version.etcdserver)
+    }
+
     /// Returns the status of the first member.
     #[boxed]
     pub async fn status(&self) -> Result<EtcdStatus, ClientError> {

@@ -10,6 +10,7 @@ use super::LabError;
 use super::client::Client;
 use super::plan::{Plan, PlannedProcess};
 use crate::assets::Component;
+use crate::etcd::Etcd;
 use crate::host::host;
 use crate::process::inherited::go_settings;
 
@@ -19,25 +20,17 @@ struct KubernetesVersion {
     git_version: String,
 }
 
-#[derive(Deserialize)]
-struct EtcdVersion {
-    etcdserver: String,
-}
-
 /// Collects the test conditions. Versions come from the running components.
 pub(super) async fn conditions(
     plan: &Plan<'_>,
     processes: &[PlannedProcess<'_>],
     api: &Client,
-    etcd: &Client,
+    etcd: &Etcd,
 ) -> Result<Conditions, LabError> {
     let kubernetes: KubernetesVersion = api.json("/version").await?;
     let store = match &plan.spec.kine {
         Some(kine) => ("kine".to_owned(), format!("{} on {}", kine.program.version, kine.database)),
-        None => {
-            let etcd: EtcdVersion = etcd.json("/version").await?;
-            ("etcd".to_owned(), etcd.etcdserver)
-        }
+        None => ("etcd".to_owned(), etcd.version().await?),
     };
     let data = plan.etcd_data(Component::Etcd.name());
     let lines = processes.iter().map(|process| (process.name.clone(), process.args.clone()));

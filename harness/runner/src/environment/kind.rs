@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use k8s_openapi::api::core::v1::Pod;
 use kab_backend::deploy::DeployError;
 use kab_cluster::client::connect;
 use kab_evidence::folder::CellFolder;
@@ -22,7 +21,6 @@ use kab_lab::state::LabDir;
 use kab_scenario::model::{Cluster, Etcd, KindConfig, Minor, Verb};
 use kab_scenario::plan::Cell;
 use kube::Client;
-use kube::api::{Api, ListParams};
 use serde_json::Value;
 
 use crate::cluster::IMAGES;
@@ -31,6 +29,8 @@ use crate::error::CellError;
 
 /// The name of the setting that says whether a cell's cluster was new.
 const CLUSTER_SETTING: &str = "kind cluster";
+
+const UNKNOWN: &str = "unknown";
 
 /// Creates a cluster, or attaches to a kept or shared one, and loads the running kab binary into its
 /// nodes as an image. Returns the cluster and its description for the run record.
@@ -218,7 +218,7 @@ async fn conditions(
         provider: "kind".to_owned(),
         versions: BTreeMap::from([
             ("kubernetes".to_owned(), version.git_version),
-            ("etcd".to_owned(), etcd_version(client).await?),
+            ("etcd".to_owned(), etcd_version(kind).await),
         ]),
         etcd_members: planes,
         apiservers: planes,
@@ -266,15 +266,10 @@ fn command_lines(kind: &Kind) -> BTreeMap<String, Vec<String>> {
     lines.collect()
 }
 
-/// The version of the image that etcd's pod runs.
-async fn etcd_version(client: &Client) -> Result<String, DeployError> {
-    let pods: Api<Pod> = Api::namespaced(client.clone(), "kube-system");
-    let etcd = pods.list(&ListParams::default().labels("component=etcd")).await;
-    let etcd = etcd.map_err(DeployError::api("searching etcd's pod"))?;
-    let containers = etcd.items.into_iter().filter_map(|pod| pod.spec).flat_map(|s| s.containers);
-    let mut images = containers.filter_map(|container| container.image);
-    let version = images.next().and_then(|image| Some(image.rsplit_once(':')?.1.to_owned()));
-    Ok(version.unwrap_or_else(|| "unknown".to_owned()))
+/// Asks etcd itself, because the tag of its image can name another version. kab has no access to an external etcd.
+async fn etcd_version(kind: &Kind) -> String {
+    let Some(etcd) = kind.etcd() else { return UNKNOWN.to_owned() };
+    etcd.version().await.unwrap_or_else(|_| UNKNOWN.to_owned())
 }
 
 #[cfg(test)]

@@ -52,6 +52,10 @@ fn a_system_in_pods_is_measured_as_one_in_processes() {
     });
     let record = sandbox.completed_record(&ended);
     assert_eq!(record.conditions.provider, "kind");
+    // A tag such as 3.7.0-0 need not be the version in the image.
+    let etcd: Vec<_> =
+        record.conditions.versions["etcd"].split('.').map(str::parse::<u32>).collect();
+    assert!(matches!(etcd[..], [Ok(3), Ok(_), Ok(_)]), "{:?}", record.conditions.versions);
     for verdict in &record.verdicts {
         assert_eq!(verdict.verdict, Verdict::Confirmed, "{}: {}", verdict.claim, verdict.reason);
     }

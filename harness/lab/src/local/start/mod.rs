@@ -150,7 +150,7 @@ async fn attempt(
         let manager = Client::new(&plan.controller_manager_url(), &plan.pki.admin)?;
         wait_ready(&plan.logs, &manager, "/healthz", &running.children(), POLL_INTERVAL).await?;
     }
-    let etcd = Client::new(&plan.etcd_url(), &plan.pki.etcd_client)?;
+    let etcd = Etcd::new(plan.etcd_urls(), plan.pki.etcd_client.pem.clone());
     let conditions = conditions(plan, &processes, &api, &etcd).await?;
     running.children().iter().for_each(|child| child.announce(supervisor));
     progress.status(&format!("the control plane is ready at {address}"));
@@ -164,7 +164,7 @@ async fn attempt(
         balancer,
         admin: plan.pki.admin.clone(),
         controller_manager: plan.controller_manager_url(),
-        etcd: Etcd::new(plan.etcd_urls(), plan.pki.etcd_client.pem.clone()),
+        etcd,
         etcd_data: plan.etcd_data(Component::Etcd.name()),
         dir: plan.dir.to_owned(),
         audit_logs: plan.spec.features.audit.is_some().then(|| plan.logs.clone()),

@@ -58,8 +58,9 @@ fn pods_spec(spec: &DeploySpec, kind: &Kind, subscriber_url: Option<String>) -> 
     }
 }
 
-/// How long the network may take to work. In a new cluster, CoreDNS is still starting.
-const NETWORK_TIMEOUT: Duration = Duration::from_secs(45);
+/// How long the network may take to work. In a new cluster, CoreDNS is still starting. After a failure, the
+/// kubelet waits 10, 20 and then 40 s to start a container again, and kube-proxy 30 s to write its rules again.
+const NETWORK_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Fails if pods and this machine cannot reach each other, or if pods have no DNS.
 pub async fn check_network(spec: &DeploySpec, kind: &Kind) -> Result<(), DeployError> {

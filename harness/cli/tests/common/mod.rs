@@ -279,7 +279,10 @@ impl KabProcess {
     /// Waits for a line of stderr that contains `text`. Panics if kab exits first.
     pub fn await_line(&mut self, text: &str) {
         if !self.try_await_line(text) {
-            panic!("kab ended without saying {text:?}; it said:\n{}", self.seen.join("\n"));
+            // The end has the cause, and the summary of CI has only the first lines of a panic.
+            let end = self.seen[self.seen.len().saturating_sub(10)..].join("\n");
+            let all = self.seen.join("\n");
+            panic!("kab ended without saying {text:?}:\n{end}\n\nIn full:\n{all}");
         }
     }
 

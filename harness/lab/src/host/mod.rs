@@ -54,8 +54,15 @@ pub fn cores() -> u32 {
 
 /// Returns the CPU model, or the part number on ARM, which reports no model name.
 fn model(cpus: &CpuInfo) -> Option<String> {
-    let model = cpus.model_name(0).or_else(|| cpus.get_field(0, "CPU part"))?;
-    Some(model.to_owned())
+    let name = cpus.model_name(0).or_else(|| cpus.get_field(0, "CPU part"))?;
+    // Some hypervisors give all generations one name, although their speeds differ by a factor of two.
+    let has_number = name.chars().take_while(|c| *c != '@').any(|c| c.is_ascii_digit());
+    match (cpus.get_field(0, "cpu family"), cpus.get_field(0, "model")) {
+        (Some(family), Some(model)) if !has_number => {
+            Some(format!("{name} family {family} model {model}"))
+        }
+        _ => Some(name.to_owned()),
+    }
 }
 
 /// Returns the file system type of the deepest, most recent mount that contains `folder`.
@@ -71,7 +78,24 @@ fn file_system(folder: &Path) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use procfs::FromBufRead;
+
     use super::*;
+
+    #[test]
+    fn only_a_name_without_a_number_gets_the_generation() {
+        let named = |name: &str| {
+            let text =
+                format!("processor\t: 0\ncpu family\t: 25\nmodel\t\t: 1\nmodel name\t: {name}\n\n");
+            model(&CpuInfo::from_buf_read(text.as_bytes()).unwrap()).unwrap()
+        };
+        assert_eq!(named("AMD EPYC"), "AMD EPYC family 25 model 1");
+        assert_eq!(
+            named("Intel(R) Xeon(R) CPU @ 2.00GHz"),
+            "Intel(R) Xeon(R) CPU @ 2.00GHz family 25 model 1"
+        );
+        assert_eq!(named("AMD EPYC 7763 64-Core Processor"), "AMD EPYC 7763 64-Core Processor");
+    }
 
     #[test]
     fn describes_this_machine() {

@@ -55,14 +55,14 @@ sections:
           application, overloaded and crashed it with our test tool kab, and compared it with PostgreSQL.
       - show: answer
       - text: |-
-          | Objects | Memory of the API server | Plan with at most |
-          |---|---:|---:|
-          | Flat records of 0.3 kB | 4 GB | **[50,000](../../reports/published/calculator.html?objects=50000&size=284B&fields=2&structure=6-4-61&writes=5&subscribers=10&memory=4&queued=on)** |
-          | Flat records of 0.3 kB | 16 GB | **[210,000](../../reports/published/calculator.html?objects=210000&size=284B&fields=2&structure=6-4-61&writes=5&subscribers=10&memory=16&queued=on)** |
-          | Orders with 20 items, 3 kB | 4 GB | **[11,000](../../reports/published/calculator.html?objects=11000&size=2951B&fields=108&structure=50-13-180&writes=5&subscribers=10&memory=4&queued=on)** |
-          | Orders with 20 items, 3 kB | 16 GB | **[49,000](../../reports/published/calculator.html?objects=49000&size=2951B&fields=108&structure=50-13-180&writes=5&subscribers=10&memory=16&queued=on)** |
+          | Objects | Memory of the API server | Plan with at most, for LISTs | for streamed lists |
+          |---|---:|---:|---:|
+          | Flat records of 0.3 kB | 4 GB | **[50,000](../../reports/published/calculator.html?objects=50000&size=284B&fields=2&structure=6-4-61&writes=5&subscribers=10&memory=4&queued=on)** | **[120,000](../../reports/published/calculator.html?objects=120000&size=284B&fields=2&structure=6-4-61&writes=5&subscribers=10&memory=4&queued=on&streamed=on)** |
+          | Flat records of 0.3 kB | 16 GB | **[210,000](../../reports/published/calculator.html?objects=210000&size=284B&fields=2&structure=6-4-61&writes=5&subscribers=10&memory=16&queued=on)** | **[120,000](../../reports/published/calculator.html?objects=120000&size=284B&fields=2&structure=6-4-61&writes=5&subscribers=10&memory=16&queued=on&streamed=on)** |
+          | Orders with 20 items, 3 kB | 4 GB | **[11,000](../../reports/published/calculator.html?objects=11000&size=2951B&fields=108&structure=50-13-180&writes=5&subscribers=10&memory=4&queued=on)** | **[34,000](../../reports/published/calculator.html?objects=34000&size=2951B&fields=108&structure=50-13-180&writes=5&subscribers=10&memory=4&queued=on&streamed=on)** |
+          | Orders with 20 items, 3 kB | 16 GB | **[49,000](../../reports/published/calculator.html?objects=49000&size=2951B&fields=108&structure=50-13-180&writes=5&subscribers=10&memory=16&queued=on)** | **[59,000](../../reports/published/calculator.html?objects=59000&size=2951B&fields=108&structure=50-13-180&writes=5&subscribers=10&memory=16&queued=on&streamed=on)** |
 
-          **Larger or more deeply nested objects, or more watchers, allow far fewer.** The table is for 10 watchers, 5 writes per second, and [our Helm chart](../../docs/design.md), which queues the watchers' LISTs with API Priority and Fairness. It leaves a third of the memory free, and [we crashed servers with more objects](../../reports/budgets.md#the-sizes-that-we-ran) to check it.
+          **Larger or more deeply nested objects, or more watchers, allow far fewer.** The table is for 10 watchers, 5 writes per second, and [our Helm chart](../../docs/design.md), which queues the watchers' lists. Kubernetes' Go client has streamed its lists since 1.35, which needs less memory but more CPU time. If you have both kinds of client, take the lower number. Our model leaves a third of the memory free, and allows three minutes for a recovery on two cores. [We crashed servers with more objects](../../reports/budgets.md#the-sizes-that-we-ran) to check it.
       - text: >-
           Kubernetes itself [advises against this](https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/):
           “Avoid using a Custom Resource as data storage for application, end user, or monitoring data.” This article shows why, and when you can do it anyway.
@@ -195,7 +195,7 @@ sections:
           A second API server does not rule this out. [When we restarted two servers in turn](rolling-restart-storm/report.md), all watchers moved to one of them, and it ran out of its 1.5 GiB.
       - text: >-
           **What to do.** Give these requests a *priority level* in Kubernetes' API Priority and Fairness, which lets the API server run only a few of them at a time. With it, the server survived, as the picture shows,
-          but you must still keep to the limit at the top of this page. Its price is that three hung clients block all LISTs in that level. The server also survived if all clients streamed the objects, as Kubernetes' Go client does since version 1.35, instead of loading them in one response.
+          but you must still keep to the limit at the top of this page. Its price is that three hung clients block all LISTs in that level. The server also survived if all clients streamed the objects, instead of loading them in one response.
           Do not rely on that alone, because clients can fall back to the old way while the server starts.
       - if: [missed]
         text: >-

@@ -11,23 +11,21 @@ use serde_json::{Value, json};
 
 use super::{NO, PROBABLY, YES, published_answers, root};
 
-/// Each suite, and whether it ran on the faster machine.
-const SUITES: [(&str, bool); 2] = [("sizes", false), ("size-limits", true)];
+const SUITES: [&str; 2] = ["sizes", "size-limits"];
 
 struct Run {
     name: String,
-    is_on_faster_machine: bool,
     evaluation: Evaluation,
 }
 
 fn published_runs() -> Vec<Run> {
     let mut runs = Vec::new();
-    for (suite, is_on_faster_machine) in SUITES {
+    for suite in SUITES {
         for member in list_suite(suite).unwrap() {
             let folder = root().join("reports").join(suite).join(&member.name);
             let data = RunData::read_published(&folder).unwrap().expect(&member.name);
             let evaluation = data.evaluated_by(|stored| stored.evaluation);
-            runs.push(Run { name: member.name, is_on_faster_machine, evaluation });
+            runs.push(Run { name: member.name, evaluation });
         }
     }
     runs
@@ -43,7 +41,20 @@ impl Run {
     }
 
     fn has_recovered(&self) -> bool {
-        self.measured("server.memory.kills + current.missing") == 0.0
+        let failures = |run: &Evaluation| {
+            Number::at("server.memory.kills + current.missing", &run.cells[0])
+                .unwrap()
+                .value
+                .unwrap()
+        };
+        let rounds = self.evaluation.rounds.iter().flatten();
+        rounds.chain([&self.evaluation]).all(|run| failures(run) == 0.0)
+    }
+
+    /// Our EPYC cores of family 25 are about as slow as the Xeon.
+    fn is_on_faster_machine(&self) -> bool {
+        let cpu = &self.evaluation.record.conditions.host.cpu;
+        cpu.contains("EPYC") && !cpu.contains("family 25")
     }
 
     fn workload(&self) -> Workload {
@@ -121,30 +132,51 @@ fn the_table_of_the_answer_has_the_sizes_of_the_calculator_which_a_larger_run_ha
     let inputs = rows.map(|(_, preset, _, memory)| {
         let sample = model.objects.samples.iter().find(|sample| sample.name == preset).unwrap();
         let Shape { bytes, fields, structure } = sample.shape;
-        let workload = Workload {
-            objects: 1_000_000.0,
-            bytes,
-            fields,
-            structure: Some(structure),
-            writes: 5.0,
-            subscribers: 10.0,
-            priority_level: true,
-            ..Workload::default()
-        };
-        input_for(&workload, &memory.to_string())
+        [false, true].map(|streamed| {
+            let workload = Workload {
+                objects: 1_000_000.0,
+                bytes,
+                fields,
+                structure: Some(structure),
+                writes: 5.0,
+                subscribers: 10.0,
+                priority_level: true,
+                streamed,
+                ..Workload::default()
+            };
+            input_for(&workload, &memory.to_string())
+        })
     });
-    let answers = published_answers(&inputs);
+    let answers = published_answers(inputs.as_flattened());
     let runs = published_runs();
     let article = std::fs::read_to_string(root().join("reports/published/README.md")).unwrap();
-    for ((title, _, member, memory), answer) in rows.iter().zip(answers) {
-        let [recovered, failed] = ["", "-more"].map(|suffix| {
-            runs.iter().find(|run| run.name == format!("{member}-{memory}gb{suffix}")).unwrap()
-        });
-        assert!(recovered.has_recovered() && failed.measured("server.memory.kills") > 0.0);
-        let planned = answer.plan.split_once("at most ").unwrap().1.split(' ').next().unwrap();
-        assert!(planned.replace(',', "").parse::<f64>().unwrap() < recovered.workload().objects);
-        let row = format!("| {title} | {memory} GB | **[{planned}](");
-        assert!(article.contains(&row), "article.yaml must have {row}");
+    for ((title, _, member, memory), answers) in rows.iter().zip(answers.chunks(2)) {
+        let start = format!("| {title} | {memory} GB | ");
+        let row = article.lines().find_map(|line| line.strip_prefix(&start)).expect(&start);
+        let cells = Vec::from_iter(row.split(" | "));
+        for (column, streamed) in [false, true].into_iter().enumerate() {
+            let alike = runs.iter().filter(|run| {
+                run.name.starts_with(&format!("{member}-{memory}gb"))
+                    && run.workload().streamed == streamed
+            });
+            let (recovered, failed): (Vec<_>, Vec<_>) = alike.partition(|run| run.has_recovered());
+            // The limit of streamed lists is not known for each row.
+            assert!(
+                streamed || failed.iter().any(|run| run.measured("server.memory.kills") > 0.0),
+                "{start}"
+            );
+            let plan = &answers[column].plan;
+            let planned = plan.split_once("at most ").unwrap().1.split(' ').next().unwrap();
+            let objects: f64 = planned.replace(',', "").parse().unwrap();
+            assert!(recovered.iter().any(|run| objects < run.workload().objects), "{start}");
+            let cell = cells[column];
+            assert!(
+                cell.starts_with(&format!("**[{planned}](")),
+                "article.yaml must have {planned} in {cell}"
+            );
+            assert!(cell.contains(&format!("?objects={objects}&")), "{cell}");
+            assert_eq!(cell.contains("&streamed=on"), streamed, "{cell}");
+        }
     }
 }
 
@@ -158,7 +190,7 @@ fn each_case_that_the_article_links_to_gets_a_yes() {
         Value::from_iter(pairs.map(|pair| pair.split_once('=').unwrap()))
     }));
     let answers = published_answers(&inputs);
-    assert_eq!(Vec::from_iter(answers.iter().map(|answer| &answer.verdict)), [YES; 5]);
+    assert_eq!(Vec::from_iter(answers.iter().map(|answer| &answer.verdict)), [YES; 9]);
 }
 
 #[test]
@@ -176,7 +208,7 @@ fn the_memory_is_predicted_within_a_quarter_and_not_always_too_high_or_too_low()
             let ratio = predicted.restart.memory / run.measured("again.server.memory.peak");
             after_crash.push((run.name.clone(), ratio));
             let Restart { seconds, faster, .. } = predicted.restart;
-            let seconds = if run.is_on_faster_machine { faster.seconds } else { seconds };
+            let seconds = if run.is_on_faster_machine() { faster.seconds } else { seconds };
             let time = seconds / run.measured("again.watched.recovery.took");
             assert!((1.0 / 1.5..1.5).contains(&time), "{}: {time}", run.name);
         }

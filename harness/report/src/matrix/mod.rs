@@ -254,7 +254,8 @@ impl Matrix {
         let mut files = vec![
             ("method.md", markdown::method(self)),
             (if self.has_article { "results.html" } else { "index.html" }, html::html(self)?),
-            ("matrix.json", self.json()?),
+            // Without indentation, because published files are in each clone.
+            ("matrix.json", serde_json::to_string(self)? + "\n"),
         ];
         if self.has_register {
             files.push((register::FILE, register::html(&self.answer(), &self.reported_runs())?));

@@ -55,7 +55,7 @@ sections:
           application, overloaded and crashed it with our test tool kab, and compared it with PostgreSQL.
       - show: answer
       - text: |-
-          | Objects | Memory of the API server | Plan with at most, for LISTs | for streamed lists |
+          | Objects | Memory of the API server | Plan with at most (LISTs) | Plan with at most (streamed lists) |
           |---|---:|---:|---:|
           | Flat records of 0.3 kB | 4 GB | **[50,000](../../reports/published/calculator.html?objects=50000&size=284B&fields=2&structure=6-4-61&writes=5&subscribers=10&memory=4&queued=on)** | **[120,000](../../reports/published/calculator.html?objects=120000&size=284B&fields=2&structure=6-4-61&writes=5&subscribers=10&memory=4&queued=on&streamed=on)** |
           | Flat records of 0.3 kB | 16 GB | **[210,000](../../reports/published/calculator.html?objects=210000&size=284B&fields=2&structure=6-4-61&writes=5&subscribers=10&memory=16&queued=on)** | **[120,000](../../reports/published/calculator.html?objects=120000&size=284B&fields=2&structure=6-4-61&writes=5&subscribers=10&memory=16&queued=on&streamed=on)** |

@@ -147,6 +147,14 @@ class Name(NamedTuple):
 
 
 EVENTS = Name("", "events")
+# The API server watches these kinds itself, such as for its checks of tokens, and so keeps a second copy. Its other such kinds stay small.
+CACHED_TWICE = {
+    *(Name("", plural) for plural in ("limitranges", "namespaces", "nodes", "pods", "resourcequotas", "secrets", "serviceaccounts", "services")),
+    *(Name("rbac.authorization.k8s.io", plural) for plural in ("clusterrolebindings", "clusterroles", "rolebindings", "roles")),
+    Name("apiextensions.k8s.io", "customresourcedefinitions"),
+    Name("discovery.k8s.io", "endpointslices"),
+    Name("resource.k8s.io", "resourceclaims"),
+}
 
 
 def canonical(group: str, plural: str) -> Name:
@@ -200,6 +208,12 @@ class Kind:
     def heap(self) -> float:
         values = sum(sample.values * weight for sample, weight in self.weighted())
         return self.size + (values * BYTES_PER_VALUE if self.is_custom else 0)
+
+    @property
+    def cached_copies(self) -> int:
+        if self.name == EVENTS:
+            return 0
+        return 2 if self.name in CACHED_TWICE else 1
 
     def writers(self) -> Counter[str]:
         writers: Counter[str] = Counter()
@@ -567,9 +581,8 @@ def report_memory(kinds: list[Kind], metrics: Metrics) -> bool:
     clients = {kind.name: count_clients(kind) for kind in kinds}
 
     def need(kind: Kind) -> float:
-        # Go lets the heap grow to twice its live size. The API server does not cache Events.
-        cached = 0 if kind.name == EVENTS else 2
-        return kind.heap * (cached + clients[kind.name])
+        # Go lets the heap grow to twice its live size.
+        return kind.heap * (2 * kind.cached_copies + clients[kind.name])
 
     ranked = sorted(kinds, key=need, reverse=True)
     rows = [(kind, [metrics.rate("loads", kind.name), clients[kind.name], need(kind) / MB]) for kind in ranked[:ROWS]]

@@ -121,11 +121,13 @@ fn large_secrets_are_found_between_small_ones() {
     let output =
         incident.assert_cause("oom-killed.md", &["a built-in kind is too large: secrets", WRITER]);
     let row = output.lines().find(|line| line.starts_with("secrets ")).unwrap();
-    let [_, count, megabytes, ..] = row.split_whitespace().collect::<Vec<_>>()[..] else {
+    let [_, count, megabytes, .., memory] = row.split_whitespace().collect::<Vec<_>>()[..] else {
         panic!("{row}")
     };
     assert_eq!(count, "600");
     assert!((160.0..200.0).contains(&megabytes.parse::<f64>().unwrap()), "{row}");
+    // The server's heap holds each Secret twice, and Go doubles that.
+    assert!(memory.parse::<f64>().unwrap() >= 4.0 * 160.0, "{row}");
 
     let delete = format!("group= plural=secrets\n{}", commands_of("oom-killed.md")[4]);
     incident.shell.succeeds(&format!("{delete}\ngrep sh.helm.release found.txt > surplus.txt"));

@@ -17,7 +17,7 @@ spec:
     - { name: stored, scanFiles: { find: a-stored-text } }
     - { name: absent, scanFiles: { find: a-text-of-no-object } }
     - { name: halves, transfer: { clients: 2, intent: true } }
-    - { name: most, search: { rate: { from: 10/s, upTo: 20/s }, hold: ops.ok > 0, measure: 1s, warmUp: 100ms } }
+    - { name: most, search: { rate: { from: 10/s, upTo: 20/s }, hold: ops.ok > 0, measure: 2s, warmUp: 100ms, lateAtMost: 1m } }
     - { name: hook, webhook: { behaves: garbage, fail: [default], timeout: 30s } }
     - { name: blocked, request: { via: apiserver, as: admin, method: POST, path: *maps, body: { metadata: { name: a } }, deadline: 1m } }
   claims:

@@ -137,7 +137,7 @@ pub fn render_matrix(
         replace(&path, text.as_bytes())?;
         Ok(path)
     };
-    write_file("matrix.json", &matrix.json()?)?;
+    write_file("matrix.json", &(serde_json::to_string_pretty(&matrix)? + "\n"))?;
     write_file("matrix.md", &markdown::markdown(&matrix))?;
     write_file("method.md", &markdown::method(&matrix))?;
     write_file("junit.xml", &junit::junit(&matrix, &record.alarms)?)?;
@@ -235,11 +235,6 @@ impl Matrix {
     fn notes(&self) -> Vec<&str> {
         let of_crd = self.crd.iter().flat_map(|crd| &crd.notes).map(String::as_str);
         self.sample_warning().into_iter().chain(of_crd).collect()
-    }
-
-    /// Renders `matrix.json`.
-    pub(crate) fn json(&self) -> Result<String, ReportError> {
-        Ok(serde_json::to_string_pretty(self)? + "\n")
     }
 
     /// Renders the front page for publication in `to`. Returns file names and contents.

@@ -31,9 +31,13 @@ fn published_runs() -> Vec<Run> {
     runs
 }
 
+fn measured_in(evaluation: &Evaluation, path: &str) -> f64 {
+    Number::at(path, &evaluation.cells[0]).unwrap().value.unwrap()
+}
+
 impl Run {
     fn measured(&self, path: &str) -> f64 {
-        Number::at(path, &self.evaluation.cells[0]).unwrap().value.unwrap()
+        measured_in(&self.evaluation, path)
     }
 
     fn has(&self, setting: &str) -> bool {
@@ -41,12 +45,7 @@ impl Run {
     }
 
     fn has_recovered(&self) -> bool {
-        let failures = |run: &Evaluation| {
-            Number::at("server.memory.kills + current.missing", &run.cells[0])
-                .unwrap()
-                .value
-                .unwrap()
-        };
+        let failures = |run| measured_in(run, "server.memory.kills + current.missing");
         let rounds = self.evaluation.rounds.iter().flatten();
         rounds.chain([&self.evaluation]).all(|run| failures(run) == 0.0)
     }

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/suite.schema.json
-# Short runs found these sizes. The suite takes about six and a half hours, needs 23 GB of memory, and is in no night.
+# Short runs found these sizes. The suite takes about seven and a half hours, needs 23 GB of memory, and is in no night.
 apiVersion: kab.dev/v1alpha1
 kind: Suite
 metadata:
@@ -33,6 +33,6 @@ spec:
       run:
         - { scenario: budgets, as: orders-16gb, repeat: 3, set: [objects=70000, noun=orders, size=1075B, records=47, memory=16GB, before=11m, after=3m] }
         - { scenario: budgets, as: orders-16gb-more, set: [objects=100000, noun=orders, size=1075B, records=47, memory=16GB, before=30s, after=3m, advisory=true] }
-        - { scenario: budgets, as: orders-16gb-streamed, set: [objects=115000, noun=orders with streamed lists, size=1075B, records=47, memory=16GB, before=30s, after=9m, relist=stream] }
+        - { scenario: budgets, as: orders-16gb-streamed, repeat: 3, set: [objects=115000, noun=orders with streamed lists, size=1075B, records=47, memory=16GB, before=11m, after=12m, relist=stream] }
         # On slow cores, time ends this size.
         - { scenario: budgets, as: orders-16gb-more-streamed, repeat: 3, set: [objects=170000, noun=orders with streamed lists, size=1075B, records=47, memory=16GB, before=11m, after=14m, relist=stream, advisory=true] }

@@ -20,7 +20,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) struct Cluster {
     pub runtime: tokio::runtime::Runtime,
     pub local: Local,
-    pub supervisor: Supervisor,
+    _supervisor: Supervisor,
 }
 
 impl Cluster {
@@ -39,7 +39,7 @@ impl Cluster {
             (tokio::runtime::Runtime::new().unwrap(), Supervisor::new().unwrap());
         let starting = Local::start(spec, &assets, dir, &supervisor, &Silent);
         let local = runtime.block_on(starting).unwrap();
-        Self { runtime, local, supervisor }
+        Self { runtime, local, _supervisor: supervisor }
     }
 
     fn status(&self, path: &str) -> u16 {

@@ -33,11 +33,6 @@ impl Incident {
     fn start(spec: &LocalSpec) -> Self {
         let files = Sandbox::new();
         let cluster = Cluster::with(&files, spec);
-        // The script tells servers apart by their start time, and these started within a tick of the clock.
-        for number in 1..=spec.more_apiservers {
-            let name = format!("kube-apiserver-{number}");
-            cluster.runtime.block_on(cluster.local.restart(&name, &cluster.supervisor)).unwrap();
-        }
         let shell = shell_with_chart(&files, &cluster);
         shell.succeeds(
             "kubectl create namespace tenant-1

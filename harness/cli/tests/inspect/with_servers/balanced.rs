@@ -31,8 +31,6 @@ async fn round_robin(servers: [String; 2]) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn no_result_depends_on_the_server_that_kab_reaches() {
     let plane = Plane::start(1).await;
-    // kab tells servers apart by their start time, and these two started within a tick of the clock.
-    plane.local.restart("kube-apiserver-1", &plane.supervisor).await.unwrap();
     // Only the first server calls the webhook and has the watches, so only its metrics show them.
     let hook = Hook::start(&plane);
     let text = "{ type: object, properties: { text: { type: string } } }";

@@ -37,6 +37,9 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 /// Each request runs all checks of a server that is still busy with its start.
 const POLL_INTERVAL: Duration = Duration::from_millis(150);
 
+/// `kab inspect` and `diagnose.py` tell API servers apart by their start time, which Linux counts in ticks of 10 ms.
+const APISERVER_GAP: Duration = Duration::from_millis(20);
+
 impl Local {
     /// Starts a control plane with its files in `dir`, and waits until it is ready.
     ///
@@ -140,6 +143,9 @@ async fn attempt(
             links.register(&process.name, child.pid());
         }
         running.0.push(super::RunningProcess { spec, child });
+        if process.asset.name == Component::Apiserver.name() {
+            tokio::time::sleep(APISERVER_GAP).await;
+        }
     }
     for server in plan.servers().into_iter().chain(balancer.is_some().then(|| address.clone())) {
         let api = Client::new(&server, &plan.pki.admin)?;

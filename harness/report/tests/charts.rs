@@ -75,6 +75,11 @@ fn a_file_has_both_themes_a_wrapped_title_and_escaped_texts() {
     let svg = plot::file(&"word ".repeat(16), ["", "note"], &[], &bars.file.unwrap());
     assert_eq!(texts(&svg, "text")[2..], ["note", "1 kB", "&lt;b x=&quot; &amp;"]);
     assert_eq!(svg.matches("--s1: light-dark(").count(), 1);
+    for used in svg.split("var(").skip(1) {
+        let name = used.split(')').next().unwrap();
+        assert!(svg.contains(&format!("{name}: light-dark(#")), "{name} in {svg}");
+    }
+    assert!(!svg.contains("--p7"), "{svg}");
     assert!(svg.contains("color-scheme: light dark"), "{svg}");
     assert!(!svg.contains("body"), "{svg}");
 }

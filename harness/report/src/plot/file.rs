@@ -23,14 +23,29 @@ pub fn file(
     let bottom =
         sheet.paragraph(edges, y + f64::from(drawing.height) + 2.0, &[Span::plain(note, MUTED)]);
     let texts = sheet.draw(bottom + 10.0);
-    let colours = STYLE.split("* {").next().unwrap_or_default();
     let (width, height) = (drawing.width + 24, texts.height);
+    let shapes = format!(
+        r#"<rect x="-12" width="100%" height="100%" rx="10" fill="var(--paper)" stroke="var(--line)"/>
+{}<g transform="translate(0 {y})">{}</g>"#,
+        texts.content, drawing.content
+    );
+    let colours = colours_of(&shapes);
     format!(
         r#"<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="-12 0 {width} {height}" font-family="Helvetica,Arial,sans-serif">
-<style>{colours}</style>
-<rect x="-12" width="100%" height="100%" rx="10" fill="var(--paper)" stroke="var(--line)"/>
-{}<g transform="translate(0 {y})">{}</g></svg>
-"#,
-        texts.content, drawing.content
+<style>:root {{ {colours}; }}
+@media screen {{ :root {{ color-scheme: light dark; }} }}</style>
+{shapes}</svg>
+"#
     )
+}
+
+/// Returns the style sheet's declarations of the colour variables that `shapes` use.
+fn colours_of(shapes: &str) -> String {
+    let is_used = |declaration: &&str| {
+        declaration
+            .split_once(':')
+            .is_some_and(|(name, _)| shapes.contains(&format!("var({name})")))
+    };
+    let root = STYLE.split(['{', '}']).nth(1).unwrap_or_default();
+    Vec::from_iter(root.split(';').map(str::trim).filter(is_used)).join("; ")
 }

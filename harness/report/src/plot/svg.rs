@@ -20,6 +20,9 @@ use super::{Drawing, Size, VARIABLES};
 /// Drawing units per pixel. plotters has only integer coordinates, which would make curves jagged.
 pub(super) const SUBPIXELS: i32 = 4;
 
+/// The size of all texts, in drawing units.
+const FONT: i32 = 13 * SUBPIXELS;
+
 #[derive(Clone)]
 pub(super) struct Canvas {
     pub area: DrawingArea<Svg, Shift>,
@@ -40,10 +43,9 @@ pub(super) fn canvas(size: Size, draw: impl FnOnce(&Canvas)) -> Drawing {
     let svg = Rc::new(RefCell::new(Svg { size, title: String::new(), elements: Vec::new() }));
     draw(&Canvas { area: (&svg).into(), svg: svg.clone() });
     let scale = 1.0 / f64::from(SUBPIXELS);
-    let font = 13 * SUBPIXELS;
     let shapes = minified(&svg.borrow().elements);
     let content =
-        format!(r#"<g transform="scale({scale})" font-size="{font}" fill="none">{shapes}</g>"#);
+        format!(r#"<g transform="scale({scale})" font-size="{FONT}" fill="none">{shapes}</g>"#);
     Drawing { width: size.width, height: size.height, content }
 }
 
@@ -173,21 +175,21 @@ impl DrawingBackend for Svg {
 
     fn draw_text<S: BackendTextStyle>(&mut self, text: &str, style: &S, (x, y): Point) -> Drawn {
         let anchor = match style.anchor().h_pos {
-            HPos::Left => "start",
-            HPos::Center => "middle",
-            HPos::Right => "end",
+            HPos::Left => "",
+            HPos::Center => r#" text-anchor="middle""#,
+            HPos::Right => r#" text-anchor="end""#,
         };
-        let dy = match style.anchor().v_pos {
-            VPos::Top => "0.76em",
-            VPos::Center => "0.5ex",
-            VPos::Bottom => "-0.5ex",
+        let baseline = match style.anchor().v_pos {
+            VPos::Top => y.saturating_add(FONT * 3 / 4),
+            VPos::Center => y.saturating_add(FONT / 4),
+            VPos::Bottom => y.saturating_sub(FONT / 4),
         };
         let weight =
             if matches!(style.style(), FontStyle::Bold) { r#" font-weight="bold""# } else { "" };
         let label = Element {
             tag: "text",
-            style: format!(r#" text-anchor="{anchor}"{weight}"#),
-            geometry: format!(r#" x="{x}" y="{y}" dy="{dy}""#),
+            style: format!("{anchor}{weight}"),
+            geometry: format!(r#" x="{x}" y="{baseline}""#),
             content: as_xml(text),
             ..Element::default()
         };

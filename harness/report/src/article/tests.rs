@@ -56,8 +56,8 @@ fn the_cpu_of_each_run_is_named() {
 #[test]
 fn the_answer_has_paragraphs_and_each_panel_of_a_picture_names_its_number() {
     let [markdown, html]: [String; 2] = pages(|_| ()).try_into().unwrap();
-    assert!(markdown.contains("30 watchers.\n\nUse a database"));
-    assert!(html.contains("30 watchers.</p><p>Use a database"));
+    assert!(markdown.contains("of 1 kB objects.\n\nUse a database"));
+    assert!(html.contains("of 1 kB objects.</p><p>Use a database"));
     assert!(html.contains("✓ kills for lack of memory after one crash: 0"));
     assert!(html.contains("Memory of the API server highest point: "));
 }

@@ -31,7 +31,7 @@ answers:
   suited: >-
     In kab's published tests, custom resources held tens of thousands of small objects on an API server with 4 GB, and a few hundred thousand with 16 GB.
     The limit is the recovery from a crash, because all clients that watch the objects then load them again.
-    On two CPU cores, the API server accepted 400 creates per second for a few seconds. Plan with no more than we tested for 15 minutes, when it kept up with 50 writes per second and 30 watchers.
+    On two CPU cores, the API server accepted 400 creates per second for a few seconds. Plan with no more than we tested for 15 minutes, when it kept up with 50 writes per second and 30 watchers of 1 kB objects.
 
 backends:
   systems: [naive, hardened, conventional]

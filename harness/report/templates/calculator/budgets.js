@@ -11,8 +11,7 @@ const BUSY_WRITE_SHARE = 1 / 3;
 
 // Today's objects may be those of a busy week, so a short retention does not lower their number.
 function plannedObjects({ objects, growth, retention }) {
-  const ifAllAreKept = objects + growth * RULES.plannedDays;
-  return Math.ceil(retention ? Math.max(objects, Math.min(growth * retention, ifAllAreKept)) : ifAllAreKept);
+  return Math.ceil(retention ? Math.max(objects, growth * retention) : objects + growth * RULES.plannedDays);
 }
 
 // A typed count of fields scales the nesting of real objects. Their range stays, because the count says little about the maps.
@@ -80,7 +79,7 @@ function etcdBudget(ends, input) {
     const { etcd, etcdVersions } = ends.typical, needs = `etcd needs ${size(etcd)}`;
     const limit = room === RULES.maxQuota && input.quota > room ? 'the 8 GiB that it advises at most' : input.shared ? `the ${exactSize(room)} that are your half of its quota` : `its quota of ${exactSize(room)}`;
     return {
-      ...barOf(bytes, safe, room), range: isUntested ? `Our tests passed only up to ${size(RULES.testedEtcd)}.` : '',
+      ...barOf(bytes, safe, room), range: isUntested ? `Not all of our tests passed above ${size(RULES.testedEtcd)}.` : '',
       because: isUntested ? `${needs}, and some of our tests failed above ${size(RULES.testedEtcd)}` : reasonFor(kind, needs, limit, size(bytes.heavy)),
       cause: isUntested ? 'With 800 MB of large objects, a compaction stalled requests for seconds, although 500,000 objects of 1 kB passed.'
         : etcdVersions > etcd / 2 ? "Old versions are etcd's largest cost: each write keeps a copy of its object for up to 10 minutes." : '',
@@ -110,9 +109,12 @@ function restBudget(ends, input) {
 // Streamed lists can fall back to LISTs, so this counts for them, too.
 const withLists = (estimate, queued = estimate.workload.queued) => estimate.predictWith({ queued, streamed: false }).restart.memory;
 
-function fallbackIsRisk(estimate, { streamed, subscribers, memory }) {
-  if (!streamed || !memory || withLists(estimate) <= memory) return false;
-  return subscribers > RULES.streamedWatchers || withLists(estimate, false) > RULES.streamedListsPerMemory * memory;
+// The least memory with which that fallback is no risk: either it fits, or the case is within the one that passed.
+function memoryForFallback(estimate) {
+  const { streamed, subscribers } = estimate.workload;
+  if (!streamed) return 0;
+  if (subscribers > RULES.streamedWatchers) return withLists(estimate);
+  return Math.min(withLists(estimate), withLists(estimate, false) / RULES.streamedListsPerMemory);
 }
 
 function stormCause({ workload: { objects, selected, seats } }, { subscribers, streamed, queued }) {
@@ -126,7 +128,7 @@ function stormCause({ workload: { objects, selected, seats } }, { subscribers, s
 function crashBudget(ends, input) {
   const { typical, heavy } = ends;
   const budget = memoryBudget(inBytes(ends, (end) => end.restart.memory), input, 'after a crash');
-  const fallback = fallbackIsRisk(typical, input) ? 'tight' : fallbackIsRisk(heavy, input) ? 'probably' : 'yes';
+  const fallback = memoryForFallback(typical) > input.memory ? 'tight' : memoryForFallback(heavy) > input.memory ? 'probably' : 'yes';
   const fallbackDecides = budget.kind && byKind({ kind: fallback }, budget) < 0;
   const describe = () => ({
     ...budget.describe(), cause: stormCause(typical, input), run: 'watch-storm',
@@ -156,7 +158,7 @@ function timeBudget(ends, input) {
     const [takes, allowed] = deciding === list ? [`each LIST takes ${shown(name)} after a crash`, `its timeout of ${limit} s`]
       : [`the recovery from a crash takes ${shown(name)}`, `the ${limit} s that our tests allow`];
     const other = deciding === list ? `All watchers are current after ${shown(all.name)}.` : restart.listSeconds ? `Each LIST takes ${shown(list.name)}.` : '';
-    const because = kind === 'unknown' ? `${takes}, and those above ${limit} s did not always end`
+    const because = kind === 'unknown' ? `${takes} or more: above ${limit} s, our recoveries took up to twice the prediction, or did not end`
       : kind === 'unlikely' ? `${takes}, and the API server ends it after ${limit} s` : reasonFor(kind, takes, allowed, `up to ${amount(Math.ceil(heavy))} s`);
     return {
       title: deciding === list ? 'Time of one LIST after a crash' : 'Time to recover', figures: `${shown(name)} of ${limit} s`,
@@ -200,7 +202,7 @@ function roundedUp(bytes) {
 }
 
 // The memory that leaves the margin, also after a crash. The recovery can still be too slow.
-const neededMemory = (estimate) => roundedUp(Math.max(Math.max(estimate.resident, estimate.restart.memory) / RULES.memoryShare, withLists(estimate)));
+const neededMemory = (estimate) => roundedUp(Math.max(Math.max(estimate.resident, estimate.restart.memory) / RULES.memoryShare, memoryForFallback(estimate)));
 
 // `worst` is the budget or limit that decides. Among equal budgets it is the fullest, unless the server fails even without a crash.
 function gradeLoad(model, input) {

@@ -1,6 +1,8 @@
 // The run of the scenario `budgets` that tests a case, and where that run differs from the case.
 
 const SCENARIO_LIMITS = { objects: 1e6, bytes: 2 ** 20, subscribers: 20000, versions: 20 };
+// kab starts no API server with less.
+const MIN_MEMORY = 512 * 2 ** 20;
 // One of `payload.records`, and the scenario's object without text or records.
 const RECORD = { bytes: 41, fields: 3 };
 const EMPTY_OBJECT = { bytes: 75, fields: 2, structure: { maps: 4, managedKeys: 4, managedBytes: 54 } };
@@ -56,7 +58,7 @@ function testRun(model, estimate, input, { isShort, keepsSize, timesList }) {
   const after = 10 * Math.ceil((4 * estimate.restart.seconds + 60) / 10);
   const sets = [
     `objects=${objects}`, `size=${text}B`, `records=${records}`, `writes=${rate}/s`, `watchers=${Math.max(subscribers, 1)}`,
-    `memory=${limit(input.memory)}`, `quota=${limit(quota)}`, shares > 1 && `shares=${shares}`, versions > 1 && `versions=${versions}`,
+    `memory=${limit(Math.max(input.memory, MIN_MEMORY))}`, `quota=${limit(quota)}`, shares > 1 && `shares=${shares}`, versions > 1 && `versions=${versions}`,
     cores !== RULES.machineCores && `cores=${cores}`, input.streamed && 'relist=stream', input.queued && 'noPriorityLevel=false', isShort && 'before=30s',
     after < RULES.testedRecoverySeconds && `after=${after}s`,
     seats !== RULES.defaultSeats && `cluster.apiserver.flags.max-requests-inflight=${Math.max(seats - MUTATING_SEATS, 1)}`,
@@ -73,6 +75,7 @@ function testRun(model, estimate, input, { isShort, keepsSize, timesList }) {
     !subscribers && 'It has one watcher, to see when the recovery ends.',
     differs(1 / shares / selected) && `Each watcher selects ${amount(100 / shares)} % of the objects.`,
     input.shared && quota === room && 'It has half of your quota, because other workloads need the rest.',
+    input.memory < MIN_MEMORY && `It has ${exactSize(MIN_MEMORY)} of memory, which is the least that kab allows.`,
     cores !== input.cores && `It has ${counted(cores, 'whole core')}.`,
     isShort && 'It crashes the server after 30 s, so it tests only the recovery.',
     'It has no controller manager, unless you add --set controllerManager=true.',

@@ -60,10 +60,15 @@ function planOf(model, input, { ends: { typical, heavy } }) {
   const most = mostObjects(model, input, 'yes');
   if (!most) {
     const likely = mostObjects(model, input, 'probably');
-    return likely ? `Plan with at most ${counted(likely, 'object')}, and paste a sample to be sure.` : 'Plan with a lighter load, because this one gets no “Yes” with any number of objects.';
+    if (likely) return `Plan with at most ${counted(likely, 'object')}, and paste a sample to be sure.`;
+    const change = mostObjects(model, { ...input, memory: 0 }, 'probably') ? 'more memory' : 'a lighter load';
+    return `Plan with ${change}, because this case gets no “Yes” with any number of objects.`;
   }
   if (input.memory) return `Plan with at most ${counted(most, 'object')}.`;
-  if (most < typical.workload.objects) return `Plan with at most ${counted(most, 'object')}, whatever the memory.`;
+  if (most < typical.workload.objects) {
+    const needed = neededMemory(estimates(model, withFixedObjects(input, most)).heavy);
+    return `Plan with at most ${counted(most, 'object')}, and ${size(needed)} for each API server. More memory allows no more objects.`;
+  }
   return `Plan with ${size(neededMemory(heavy))}${input.structure ? '' : ' until you have pasted a sample, because deeply nested objects need that much'}.`;
 }
 
@@ -73,6 +78,7 @@ function notesOf(input, { ends: { typical } }, remedied) {
     !input.structure && `The figures are for a typical object of ${size(input.bytes)}, but the plan also holds for nine of ten real ones. Paste one of yours to get its own figures.`,
     input.growth && `The figures count ${counted(objects, 'object')}${input.retention ? '' : ', which you have in two years unless you delete old ones'}.`,
     input.queued && "The answer assumes the priority level of kab's Helm chart, which queues the watchers' LISTs.",
+    input.streamed && !input.queued && "Clients can fall back from streamed lists to LISTs, so also install the priority level of kab's Helm chart.",
     remedied.length && `You also need a remedy for ${listOf(remedied.map(({ short }) => short))}; the risks below name it.`,
     input.managed && !input.seats && `A managed API server can run more LISTs at a time, so the figures assume ${amount(seats, 4)} seats instead of ${RULES.defaultSeats}.`,
   ].filter(Boolean);
@@ -103,8 +109,7 @@ function decide(needs, model, input) {
 
   const passes = byKind(worst, { kind: 'tight' }) >= 0;
   const met = chosen.filter((need) => !objectionOf(need, input));
-  const hasObjection = objections.length > 0;
-  const ways = hasObjection ? [] : waysOut(model, input, load);
+  const ways = objections.some(({ kind }) => kind === 'no') ? [] : waysOut(model, input, load);
   const run = testRun(model, load.ends.typical, { ...input, memory: input.memory || neededMemory(load.ends.typical) }, {
     isShort: ['crash', 'time'].includes(load.worst.id) || (!input.memory && load.worst.kind === 'yes'),
     keepsSize: load.worst.id === 'etcd' && (Boolean(input.memory) || load.worst.kind !== 'yes'),
@@ -113,10 +118,11 @@ function decide(needs, model, input) {
   return {
     ...answer, ...(passes && !input.memory && memoryAnswer({ ...load, worst }, input)), ...run, ways,
     plan: answer.plan ?? planOf(model, input, load),
-    lastResort: hasObjection || ways.length || answer.plan ? '' : LAST_RESORTS[worst.kind] ?? '',
+    waysTitle: !input.memory ? 'Each of these fits, if the memory is enough' : objections.length ? 'Each of these lets the load fit' : 'Each of these gets a “Yes”',
+    lastResort: ways.length || answer.plan ? '' : LAST_RESORTS[worst.kind] ?? '',
     notes: notesOf(input, load, met.filter(({ concerns, support }) => concerns !== 'all' && support !== 'yes')),
     bars: load.budgets.map(({ title, kind, describe }) => ({ title, kind, ...describe() })),
-    risks: risksOf(met, input),
+    risks: risksOf(met, input, load),
     assumptions: assumptionsOf(model, input, load),
     values: byKind(worst, { kind: 'probably' }) >= 0 ? chartValues(model, input, load) : '',
   };

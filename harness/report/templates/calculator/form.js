@@ -177,6 +177,7 @@
     else field.value = saved.get(field.name) ?? (ZERO_IF_MISSING.includes(field.name) && saved.has('objects') ? '0' : field.defaultValue);
   }
   fields.provider.selectedIndex = Math.max([...fields.provider.options].findIndex(({ value }) => value === saved.get('provider')), 0);
+  if (fields.provider.value) enter({ managed: true, quota: saved.get('quota') ?? fields.provider.selectedOptions[0].dataset.quota });
   byId('example').hidden = isSaved;
 
   // The default memory says nothing about a provider's servers.

@@ -9,10 +9,10 @@ const EXAMPLE_CRD = 'orders.shop.example.com', EXAMPLE_NAMESPACE = 'tenant-1';
 const MIN_QUOTA_FACTOR = 1.1, MAX_QUOTA_FACTOR = 2;
 
 // Each risk has a `title`, a `remedy`, and the `run` with its evidence.
-function risksOf(metNeeds, input) {
+function risksOf(metNeeds, input, { ends: { typical } }) {
   const storm = {
     title: 'After a crash, the watchers overload the API server', run: 'watch-storm',
-    remedy: `${input.queued ? 'The answer assumes' : 'Install'} the priority level of kab's Helm chart. Its price is that three hung clients block all LISTs in that level.`,
+    remedy: `${input.queued ? 'The answer assumes' : 'Install'} the priority level of kab's Helm chart. Its price is that ${counted(queuedLists(typical.workload.seats), 'hung client')} can block all LISTs in that level.`,
   };
   const fullEtcd = {
     title: 'Too many objects fill etcd, which stops all writes of the cluster', run: 'etcd-quota-brownout',
@@ -47,12 +47,14 @@ function chartValues(model, input, { ends: { typical } }) {
   const [plural, ...group] = (input.crd || EXAMPLE_CRD).split('.'), planned = typical.workload.objects;
   const most = input.memory ? mostObjects(model, input, 'yes') : 0;
   const quota = Math.max(Math.round(MIN_QUOTA_FACTOR * planned), Math.min(most, MAX_QUOTA_FACTOR * planned));
+  const room = quota > most ? 'It adds a tenth to your objects, and so uses some of the margin.' : 'That many objects still fit.';
   return [
     `group: "${group.join('.')}"`,
     'kinds:',
     `  "${plural}": { scope: Namespaced }`,
     'tenants:',
     `  "${input.namespace || EXAMPLE_NAMESPACE}":`,
-    `    quota: { "${plural}": ${quota} }  # divide it among your namespaces`,
+    `    # Divide the quota among your namespaces. ${room}`,
+    `    quota: { "${plural}": ${quota} }`,
   ].join('\n');
 }

@@ -36,7 +36,8 @@ function whyNoSample(value, isJson) {
   if ('apiVersion' in value) return '';
   if ('openAPIV3Schema' in value || value.schema?.openAPIV3Schema || (value.spec ?? value).names?.plural) return 'a part of a CRD';
   const keys = Object.keys(value), isFlat = Object.values(value).every((inner) => typeof inner !== 'object');
-  const isMessage = keys.some((key) => ERROR_KEYS.test(key)) || (isFlat && keys.every((key) => MESSAGE_KEYS.test(key)));
+  const hasContent = (inner) => (typeof inner === 'string' ? inner !== '' : Object.keys(inner ?? {}).length > 0);
+  const isMessage = keys.some((key) => ERROR_KEYS.test(key) && hasContent(value[key])) || (isFlat && keys.every((key) => MESSAGE_KEYS.test(key)));
   const isProse = !isJson && (keys.some((key) => /\s/.test(key)) || (isFlat && keys.length === 1));
   return isMessage || isProse ? 'a message' : '';
 }

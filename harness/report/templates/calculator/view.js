@@ -24,7 +24,7 @@ function barItem({ title, kind = 'memory', figures, range, shares, mark }, evide
 
 // `reports` has the link of each run, and `apply` enters the fields of a way.
 function show(decision, reports, apply) {
-  const { kind, verdict, because, cause = '', run, plan, notes, bars, ways, lastResort = '' } = decision;
+  const { kind, verdict, because, cause = '', run, plan, notes, bars, ways, waysTitle = '', lastResort = '' } = decision;
   const { risks = [], assumptions = [], command = '', differences = [], values = '' } = decision;
   const evidence = (name) => (reports[name] ? element('a', { href: reports[name], className: 'evidence' }, 'Evidence') : '');
   const items = (texts) => texts.map((text) => element('li', {}, text));
@@ -39,7 +39,7 @@ function show(decision, reports, apply) {
   byId('actions').replaceChildren(...ways.map(({ text, fields }) => (
     element('li', {}, element('span', {}, text), ' ', element('button', { type: 'button', ariaLabel: `Apply: ${text}`, onclick: () => apply(fields) }, 'Apply'))
   )));
-  byId('ways-title').textContent = bars.every((bar) => bar.kind) ? 'Each of these gets a “Yes”' : 'Each of these fits, if the memory is enough';
+  byId('ways-title').textContent = waysTitle;
   byId('ways').hidden = !ways.length;
   byId('last-resort').textContent = lastResort;
 
@@ -47,6 +47,8 @@ function show(decision, reports, apply) {
   byId('risks').replaceChildren(...risks.map(({ title, remedy, run: name }) => element('tr', {}, element('th', { scope: 'row' }, title), element('td', {}, `${remedy} `, evidence(name)))));
   byId('assumptions').replaceChildren(...items(assumptions));
   byId('command').textContent = command;
+  // A PDF turns each wrapped line into a line of its own, which a shell must continue.
+  byId('printed-command').textContent = command.match(/.{1,90}(?= --set |$)/g)?.join(' \\\n') ?? '';
   byId('differences').textContent = differences.join(' ');
   byId('test').hidden = !command;
   byId('no-command').hidden = Boolean(command);

@@ -24,10 +24,12 @@ function largestBelow(limit, fits) {
   return numbers[low];
 }
 
-// Returns the most objects whose answer is `kind` or better. New objects still count as writes.
+// New objects still count as writes.
+const withFixedObjects = (input, objects) => ({ ...input, objects, growth: 0, writes: Math.max(input.writes, input.growth / DAY) });
+
+// Returns the most objects whose answer is `kind` or better.
 function mostObjects(model, input, kind) {
-  const steady = { ...input, growth: 0, writes: Math.max(input.writes, input.growth / DAY) };
-  return largestBelow(Infinity, (objects) => byKind(gradeLoad(model, { ...steady, objects }).worst, { kind }) >= 0);
+  return largestBelow(Infinity, (objects) => byKind(gradeLoad(model, withFixedObjects(input, objects)).worst, { kind }) >= 0);
 }
 
 // For each input that a way can change: what to do, and the value of its field.
@@ -77,8 +79,10 @@ function waysOut(model, input, load) {
     if (!retention || most < MIN_KEPT * input.objects) return undefined;
     return { ...changes, ...(most < input.objects && { objects: most }), ...(retention !== input.retention && { retention }) };
   };
-  // Drops each change that the others make unnecessary. Streamed lists keep the level, because clients can fall back to a LIST.
-  const withoutSpare = (changes) => Object.keys(changes).reduce((kept, name) => {
+  // Drops each change that the others make unnecessary. Streamed lists keep the level, because clients can fall back to a LIST,
+  // so the level comes last.
+  const levelLast = (a, b) => (a === 'queued') - (b === 'queued');
+  const withoutSpare = (changes) => Object.keys(changes).toSorted(levelLast).reduce((kept, name) => {
     const { [name]: _, ...others } = kept;
     return fits(others) && !(name === 'queued' && kept.streamed) ? others : kept;
   }, changes);

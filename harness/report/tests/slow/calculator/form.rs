@@ -26,13 +26,21 @@ const CASES: &[(&str, &str, &str)] = &[
     ("objects=0&growth=40&retention=30&TEXT", YES, "count 1,200 objects"),
     ("growth=100000&retention=1 h&TEXT", YES, "count 4,167 objects"),
     ("growth=100000", NO, "which you have in two years"),
+    ("objects=1000&growth=20&retention=10 years", NO, "count 73,000 objects"),
     ("TEXT", YES, "with up to 20 tenants"),
+    ("TEXT", YES, "3 hung clients"),
+    ("TEXT&managed=on", YES, "9 hung clients"),
+    ("TEXT&streamed=on", YES, "so also install the priority level"),
+    ("memory=256Mi", NO, "Plan with more memory"),
+    ("memory=256Mi", NO, "--set memory=512MiB"),
+    ("writes=5000", NO, "Plan with a lighter load"),
     ("shared=on", YES, "a client that updates in a loop"),
     // Without the memory.
     ("TEXT&memory=", NEEDS, "kab inspect --context"),
     ("objects=2000&RECORDS&subscribers=20&memory=unknown", NEEDS, "Install the priority level"),
     ("FLAT&objects=300000&subscribers=10&queued=on&memory=", NEEDS, "the case has no margin"),
     ("FLAT&objects=300000&subscribers=40&memory=", NO, "each LIST takes"),
+    ("FLAT&objects=300000&subscribers=40&memory=", NO, "GB for each API server. More memory"),
     // More seats run more LISTs at a time.
     ("objects=2300&RECORDS&subscribers=20&queued=on", YES, "The answer assumes the priority level"),
     ("objects=2300&RECORDS&subscribers=20&queued=on&managed=on", UNLIKELY, "assume 2,000 seats"),
@@ -99,7 +107,7 @@ const CASES: &[(&str, &str, &str)] = &[
     (
         "objects=20000&size=4&writes=300&subscribers=0&memory=16",
         UNKNOWN,
-        "Our tests passed only up to 500 MB",
+        "Not all of our tests passed above 500 MB",
     ),
     ("objects=30000&RECORDS&writes=1&subscribers=0", NO, "even without a crash"),
     // `watch-storm`, and two remedies that ended it.
@@ -254,6 +262,10 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
     assert_eq!(seen["restored"], json!(["gke", "cert-manager Certificate (750 bytes)", restored]));
     assert_eq!(seen["memoryIfManaged"], json!(["", "4 GB", "8", "8"]));
     assert!(text("oldManagedLink").contains("of 4 GB"), "{}", text("oldManagedLink"));
+    assert_eq!(seen["onlyProvider"], json!([true, "8 GB"]));
+    let [command, printed]: [String; 2] = from_value(seen["commands"].clone()).unwrap();
+    assert_eq!(printed.replace(" \\\n", ""), command);
+    assert!(command.len() > 100 && printed.lines().all(|line| line.len() < 100), "{printed}");
     assert!(text("badSample").starts_with("Cannot read the sample"));
     assert!(text("onManaged").contains("does not allow the remedy"));
     assert!(text("badNumber").starts_with("Writes per second:"));

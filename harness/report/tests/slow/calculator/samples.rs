@@ -72,6 +72,15 @@ fn the_largest_object_counts_and_is_named() {
 
 #[needs(chromium)]
 #[test]
+fn a_record_with_an_empty_error_or_a_count_of_errors_is_a_sample() {
+    let records = [r#"{"id":1,"error":null}"#, r#"{"id":1,"error":""}"#, r#"{"id":1,"errors":3}"#];
+    for answer in answers(&records.map(pasted)).0 {
+        assert!(answer.sample.starts_with("Read "), "{answer:?}");
+    }
+}
+
+#[needs(chromium)]
+#[test]
 fn a_crd_or_an_error_message_is_no_sample() {
     let crd = crd(&json!({ "group": "a" })).to_string();
     let others = [

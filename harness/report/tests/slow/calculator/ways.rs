@@ -25,6 +25,7 @@ fn each_way_out_gives_a_case_that_fits() {
             json!({ "objects": 2_000, "size": 20, "quota": "300 MB", "shared": true, "managed": true, "memory": 16 }),
             json!({ "objects": 1_000, "growth": 500 }),
             json!({ "objects": 200_000, "growth": 1_000, "retention": 90 }),
+            json!({ "objects": 5_000, "size": 2, "writes": 1, "subscribers": 3, "memory": 1 }),
             json!({ "objects": 1_000, "writes": 200 }),
             json!({ "objects": 1_000, "writes": 30, "cores": "500m" }),
         ]
@@ -46,6 +47,11 @@ fn each_way_out_gives_a_case_that_fits() {
                 .map(|words| way.to_lowercase().contains(words));
             assert!(input["managed"] != true || is_of_servers == [false; 2], "{input}: {way}");
             assert!(input["queued"] != true || !way.contains("priority level"), "{input}: {way}");
+        }
+        // No way is another one and a further change.
+        let changes = answer.ways.iter().map(|way| way.trim_end_matches('.').to_lowercase());
+        for way in changes.clone() {
+            assert_eq!(changes.clone().filter(|other| other.contains(&way)).count(), 1, "{input}");
         }
         let has_advice = !answer.ways.is_empty() || answer.advises_database;
         assert!(has_advice || !answer.verdict.starts_with(NO), "{input}: {answer:#?}");
@@ -77,10 +83,14 @@ fn a_database_is_advised_only_if_no_way_exists() {
         json!({ "objects": 50_000_000 }),
         json!({ "objects": 500_000, "writes": 5_000 }),
         json!({ "objects": 500, "size": "2 MB" }),
+        // One such object has no margin, but their number decides.
+        json!({ "objects": 50_000, "size": "1.2 MB" }),
+        json!({ "objects": 500, "size": "1.2 MB", "fields": 2, "structure": "4-3-39", "writes": 0, "memory": 2 }),
     ];
     let (found, _) = answers(&cases.map(|changes| case(&changes)));
     let advice = found.iter().map(|answer| (!answer.ways.is_empty(), answer.advises_database));
-    let expected = [(false, false), (true, false), (false, true), (false, true), (false, false)];
+    let [nothing, ways, database] = [(false, false), (true, false), (false, true)];
+    let expected = [nothing, ways, database, database, nothing, database, ways];
     assert!(advice.eq(expected), "{found:#?}");
     assert_eq!(found[4].verdict, DATABASE);
 }
@@ -94,6 +104,7 @@ fn the_objects_or_the_memory_to_plan_with_get_a_yes_and_a_tenth_beyond_does_not(
         json!({ "objects": 100_000, "quota": "55 MB", "managed": true }),
         json!({ "objects": 9_000, "size": "1 kB", "memory": "" }),
         json!({ "objects": 20_000, "size": "2 kB", "memory": "", "managed": true, "queued": true }),
+        json!({ "objects": 20_000, "size": "2 kB", "memory": "", "streamed": true, "queued": true }),
     ]
     .map(|changes| case(&changes));
     let mut again = Vec::new();

@@ -162,19 +162,19 @@ spec:
       shows: { what: "size of etcd's file", value: server.db.size }
 
     - id: it-recovers
-      statement: After the crash, all watchers are current again in time, and the API server stays below its memory limit.
-      otherwise: With {parameter:objects} {parameter:noun}, some watchers are not current in time after the crash, or an API server with {parameter:memory} runs out of memory.
+      statement: After the crash, all watchers are current again within {parameter:after}, and the API server stays below its memory limit.
+      otherwise: With {parameter:objects} {parameter:noun}, some watchers are not current within {parameter:after} of the crash, or an API server with {parameter:memory} runs out of memory.
       causes:
         - when: again.server.memory.kills == 0 && listen.timedOutLists > 0
           statement: With {parameter:objects} {parameter:noun}, LISTs after the crash exceed the API server's timeout of 60 s, so some watchers are not current in time.
         - when: listen.timedOutLists > 0
           statement: With {parameter:objects} {parameter:noun}, LISTs after the crash exceed the timeout of 60 s, and an API server with {parameter:memory} runs out of memory.
         - { when: again.server.memory.kills > 0, statement: "With {parameter:objects} {parameter:noun}, an API server with {parameter:memory} runs out of memory after a crash." }
-        - { when: current.missing > 0, statement: "With {parameter:objects} {parameter:noun}, some watchers stay behind after the crash, although the memory suffices." }
+        - { when: current.missing > 0, statement: "With {parameter:objects} {parameter:noun}, some watchers are still behind {parameter:after} after the crash, although the memory suffices." }
       problem: refuted
       confirmed: current.missing == 0 && again.server.memory.kills == 0 && watch.relists >= watch.watchers
       refuted: current.missing > 0 || again.server.memory.kills > 0
-      shows: { what: peak memory, value: again.server.memory.peak }
+      shows: { what: time of the recovery, value: again.watched.recovery.took }
 
     - id: writes-in-time
       statement: Before the crash, 99 % of the updates succeed, and their p99 response time is at most 1 s.

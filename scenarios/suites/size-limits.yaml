@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/suite.schema.json
-# Short runs found these sizes. The suite takes about seven and a half hours, needs 23 GB of memory, and is in no night.
+# Short runs found these sizes. The suite takes about eight hours, needs 23 GB of memory, and is in no night.
 apiVersion: kab.dev/v1alpha1
 kind: Suite
 metadata:
@@ -10,7 +10,7 @@ metadata:
 spec:
   withoutNeeds: true
   set: [writes=5/s, watchers=10, noPriorityLevel=false, controllerManager=true]
-  # The sizes with `advisory` exceed the limit on purpose.
+  # The sizes with `advisory` are at or above the limit on purpose.
   parts:
     - title: Flat records with 4 GB
       run:
@@ -29,6 +29,9 @@ spec:
         - { scenario: budgets, as: flat-16gb, repeat: 3, set: [objects=300000, noun=flat records, size=134B, records=2, memory=16GB, before=11m, after=4m] }
         - { scenario: budgets, as: flat-16gb-more, set: [objects=450000, noun=flat records, size=134B, records=2, memory=16GB, before=30s, after=5m, advisory=true] }
         - { scenario: budgets, as: flat-16gb-more-streamed, set: [objects=450000, noun=flat records with streamed lists, size=134B, records=2, memory=16GB, before=30s, after=5m, relist=stream, advisory=true] }
+        # Slow cores need more time for that size, and time ends the next one.
+        - { scenario: budgets, as: flat-16gb-streamed, set: [objects=450000, noun=flat records with streamed lists, size=134B, records=2, memory=16GB, before=30s, after=14m, relist=stream, advisory=true] }
+        - { scenario: budgets, as: flat-16gb-streamed-more, set: [objects=675000, noun=flat records with streamed lists, size=134B, records=2, memory=16GB, before=30s, after=14m, relist=stream, advisory=true] }
     - title: Orders with 16 GB
       run:
         - { scenario: budgets, as: orders-16gb, repeat: 3, set: [objects=70000, noun=orders, size=1075B, records=47, memory=16GB, before=11m, after=3m] }

@@ -50,10 +50,10 @@ impl Run {
         rounds.chain([&self.evaluation]).all(|run| failures(run) == 0.0)
     }
 
-    /// Our EPYC cores of family 25 are about as slow as the Xeon.
+    /// Our EPYC cores of the families 23 and 25 are about as slow as the Xeon.
     fn is_on_faster_machine(&self) -> bool {
         let cpu = &self.evaluation.record.conditions.host.cpu;
-        cpu.contains("EPYC") && !cpu.contains("family 25")
+        cpu.contains("EPYC") && !cpu.contains("family 23") && !cpu.contains("family 25")
     }
 
     fn workload(&self) -> Workload {
@@ -159,11 +159,9 @@ fn the_table_of_the_answer_has_the_sizes_of_the_calculator_which_a_larger_run_ha
                     && run.workload().streamed == streamed
             });
             let (recovered, failed): (Vec<_>, Vec<_>) = alike.partition(|run| run.has_recovered());
-            // The limit of streamed lists is not known for each row.
-            assert!(
-                streamed || failed.iter().any(|run| run.measured("server.memory.kills") > 0.0),
-                "{start}"
-            );
+            // Time can end streamed lists before memory does.
+            let is_limit = |run: &&Run| streamed || run.measured("server.memory.kills") > 0.0;
+            assert!(failed.iter().any(is_limit), "{start}");
             let plan = &answers[column].plan;
             let planned = plan.split_once("at most ").unwrap().1.split(' ').next().unwrap();
             let objects: f64 = planned.replace(',', "").parse().unwrap();

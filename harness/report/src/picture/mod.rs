@@ -82,10 +82,15 @@ impl Shown<'_> {
         let found =
             verdicts.find(|found| found.cell == self.record.id && found.claim == claim.id)?;
         let tone = Tone::of(claim, found.verdict);
-        if let Some(shows) = &claim.shows
-            && let Some(number) = Number::headline(shows, &self.record.axes, self.measured)
-        {
-            return Some((tone, format!("{}: {}", shows.what.replace('`', ""), rough(&number))));
+        if let Some(shows) = &claim.shows {
+            // The problem itself can leave no number, such as the time of a recovery that did not end.
+            let numbers = match Number::headline(shows, &self.record.axes, self.measured) {
+                Some(number) => format!("{}: {}", shows.what.replace('`', ""), rough(&number)),
+                None => self.says(evaluation),
+            };
+            if !numbers.is_empty() {
+                return Some((tone, numbers));
+            }
         }
         let sentence = match (found.verdict, opposite(claim, found)) {
             (Verdict::Refuted, Some(otherwise)) => otherwise.to_owned(),

@@ -101,6 +101,14 @@ fn no_size_that_failed_gets_a_yes_and_none_that_recovered_a_no() {
     assert!(answers.iter().any(|answer| answer.verdict == YES));
 }
 
+#[test]
+fn a_report_shows_the_time_of_its_recovery_or_else_who_stayed_behind() {
+    let read = |file: &str| std::fs::read_to_string(root().join("reports/size-limits").join(file));
+    assert!(read("flat-16gb-streamed/report.md").unwrap().contains("Time of the recovery: "));
+    let picture = read("flat-16gb-streamed-more/finding.svg").unwrap();
+    assert!(picture.contains("kills after the crash: 0"), "{picture}");
+}
+
 /// `kab inspect` and the claims of `suite:your-crd` are held to the same table.
 #[needs(chromium)]
 #[test]

@@ -37,7 +37,7 @@ function whyNoSample(value, isJson) {
   if ('openAPIV3Schema' in value || value.schema?.openAPIV3Schema || (value.spec ?? value).names?.plural) return 'a part of a CRD';
   const keys = Object.keys(value), isFlat = Object.values(value).every((inner) => typeof inner !== 'object');
   const hasContent = (inner) => (typeof inner === 'string' ? inner !== '' : Object.keys(inner ?? {}).length > 0);
-  const isMessage = keys.some((key) => ERROR_KEYS.test(key) && hasContent(value[key])) || (isFlat && keys.every((key) => MESSAGE_KEYS.test(key)));
+  const isMessage = keys.some((key) => ERROR_KEYS.test(key) && hasContent(value[key])) || (isFlat && keys.every((key) => MESSAGE_KEYS.test(key) || ERROR_KEYS.test(key)));
   const isProse = !isJson && (keys.some((key) => /\s/.test(key)) || (isFlat && keys.length === 1));
   return isMessage || isProse ? 'a message' : '';
 }

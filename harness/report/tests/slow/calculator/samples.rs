@@ -95,6 +95,8 @@ fn a_crd_or_an_error_message_is_no_sample() {
         r#"{"type":"ERROR","object":{"kind":"Status","apiVersion":"v1","code":410}}"#,
         r#"{"kind":"Status","apiVersion":"v1","status":"Failure","code":404}"#,
         r#"{"error":{"code":401,"message":"expired"}}"#,
+        r#"{"error":true,"message":"expired"}"#,
+        r#"{"error":404,"reason":"not found"}"#,
         "apiVersion: v1\nkind: List\nitems: []",
         r#"{"apiVersion":"v1","kind":"List","items":null}"#,
         "apiVersion: a.example.com/v1\nkind: CrateList\nmetadata: { resourceVersion: '7' }",

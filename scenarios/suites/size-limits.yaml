@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../schemas/suite.schema.json
-# Short runs found these sizes. The suite takes about eight hours, needs 23 GB of memory, and is in no night.
+# Short runs found these sizes. The suite takes almost ten hours, needs 23 GB of memory, and is in no night.
 apiVersion: kab.dev/v1alpha1
 kind: Suite
 metadata:
@@ -30,7 +30,7 @@ spec:
         - { scenario: budgets, as: flat-16gb-more, set: [objects=450000, noun=flat records, size=134B, records=2, memory=16GB, before=30s, after=5m, advisory=true] }
         - { scenario: budgets, as: flat-16gb-more-streamed, set: [objects=450000, noun=flat records with streamed lists, size=134B, records=2, memory=16GB, before=30s, after=5m, relist=stream, advisory=true] }
         # Slow cores need more time for that size, and time ends the next one.
-        - { scenario: budgets, as: flat-16gb-streamed, set: [objects=450000, noun=flat records with streamed lists, size=134B, records=2, memory=16GB, before=30s, after=14m, relist=stream, advisory=true] }
+        - { scenario: budgets, as: flat-16gb-streamed, repeat: 3, set: [objects=450000, noun=flat records with streamed lists, size=134B, records=2, memory=16GB, before=11m, after=19m, relist=stream] }
         - { scenario: budgets, as: flat-16gb-streamed-more, set: [objects=675000, noun=flat records with streamed lists, size=134B, records=2, memory=16GB, before=30s, after=14m, relist=stream, advisory=true] }
     - title: Orders with 16 GB
       run:

@@ -157,6 +157,7 @@ fn the_main_figures_are_from_several_rounds_of_a_commit_without_changes() {
         ("size-limits/orders-4gb", 3),
         ("size-limits/orders-16gb", 3),
         ("size-limits/flat-4gb-streamed", 3),
+        ("size-limits/flat-16gb-streamed", 3),
         ("size-limits/orders-4gb-streamed", 3),
         ("size-limits/orders-16gb-streamed", 3),
         ("size-limits/orders-16gb-more-streamed", 3),

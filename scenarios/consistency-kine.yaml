@@ -12,18 +12,16 @@ spec:
     Eight clients read, list, write and delete the same custom resources through two API servers, on
     one kine. Two clients watch. Could a correct database have returned all these responses? kab
     records one history without faults. During a second one, it kills and pauses an API server, kine
-    and its database, in a random order. Wrong revisions have a known cause in kine's SQL code. The
-    causes of other violations are unknown, and the remedy does not address them.
-    etcd's client library can also make the API server panic.
+    and its database, in a random order. etcd's client library can also make the API server panic.
   evidence:
     - says: kine translates a part of etcd's API to SQLite, PostgreSQL, NATS and other databases
       url: https://github.com/k3s-io/kine
+    - says: kine v0.17.8 and v0.16.9 correct the revision that a create returns on SQLite and PostgreSQL
+      url: https://github.com/k3s-io/kine/pull/858
     - says: etcd's client library can panic after a watch was cancelled
       url: https://github.com/etcd-io/etcd/issues/21969
   mitigation: Use etcd if clients depend on the exact meaning of resourceVersion.
-  noRemedy: >-
-    Use etcd, which the scenario consistency tests. kine on PostgreSQL and kine on NATS
-    have no tested remedy.
+  noRemedy: Use etcd, which the scenario consistency tests.
   noBaseline: The scenario consistency tests PostgreSQL without kine.
   impact: dataLoss
   affects: { when: kine replaces etcd }
@@ -48,17 +46,6 @@ spec:
   entity:
     manifest: crds/parcels.yaml
     template: { spec: { text: "{text}" } }
-
-  remedies:
-    - name: new-names
-      what: >-
-        With SQLite, never create an object under the name of a deleted one.
-      cost: A name cannot be a business key.
-      tradeOff: >-
-        It was tested with SQLite only, and avoids just the violations whose cause is known.
-      managed: true
-      where: { database: sqlite }
-      set: { steps.calm.history.reuseNames: false, steps.record.history.reuseNames: false }
 
   steps:
     - name: calm

@@ -50,7 +50,7 @@ spec:
       problem: confirmed
       oneOutcome: >-
         Both databases promise this, so only a bug could violate it. The same checks find the
-        violations in consistency-finalizers and lost-creates.
+        violations in consistency-finalizers, and the lost creates of kine v0.17.6.
       needs: [record.violated || record.ops.writes >= 100]
       confirmed: record.violated
       refuted: record.valid

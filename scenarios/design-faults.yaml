@@ -96,7 +96,7 @@ spec:
       otherwise: After the crashes, an acknowledged write is missing, or some responses contradict each other.
       problem: refuted
       oneOutcome: >-
-        etcd promises this, so only a bug could lose a write. The same checks find the lost writes in `lost-creates`.
+        etcd promises this, so only a bug could lose a write. The same checks find the lost creates of kine v0.17.6.
       needs:
         - kills.violated || (kills.faults.effective == 30 && kills.ops.writes >= 1000)
         - write.stored.expected >= 100

@@ -35,7 +35,7 @@ const KIND_DIGESTS: Digests = [
     "20022bee6cfcd5086cb7234d218e3454e6090022f2a8f55d1fa7fcf42c3867a2",
 ];
 
-pub(super) const KINE_VERSION: &str = "v0.17.6";
+pub(super) const KINE_VERSION: &str = "v0.18.0";
 
 /// SHA-256 of a release file as it is served, in hex, for amd64 and arm64.
 type Digests = [&'static str; 2];

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Suite
 metadata:
   name: upgrade
-  summary: Compares new clusters of several Kubernetes versions; it upgrades none. Add --kubernetes 1.36,1.37.
+  summary: Compares new clusters of several Kubernetes versions; it upgrades none. Add --kubernetes 1.37,1.38.
 spec:
   set: ["remedies=[]"]
   parts:

@@ -9,7 +9,7 @@ use crate::common::Sandbox;
 /// Runs `kab assets` on a fake binary, with debug logging and the variable `name=value`. Returns the output.
 fn terminal_output(sandbox: &Sandbox, (name, value): (&str, &str)) -> String {
     let program = sandbox.path().join("controlplane");
-    let text = "#!/bin/sh\ncase $1 in etcd) echo etcd Version: 3.6.8;; *) echo Kubernetes v1.36.3;; esac\n";
+    let text = "#!/bin/sh\ncase $1 in etcd) echo etcd Version: 3.6.18;; *) echo Kubernetes v1.36.8;; esac\n";
     fs::write(&program, text).unwrap();
     fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
     let kab = env!("CARGO_BIN_EXE_kab");

@@ -62,7 +62,8 @@ pub(super) fn control_plane(release: Release, manager: bool) -> GoModule {
         "1.34" => sources!("1.34"),
         "1.35" => sources!("1.35"),
         "1.36" => sources!("1.36"),
-        _ => sources!("1.37"),
+        "1.37" => sources!("1.37"),
+        _ => sources!("1.38"),
     };
     let (description, build_time, tags) = match manager {
         false => (

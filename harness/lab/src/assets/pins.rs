@@ -8,10 +8,9 @@
 //! - etcd: the release's SHA256SUMS, as quoted by kubernetes-sigs/kubespray
 //!   (`etcd_binary_checksums`).
 //! - nats-server: the Dockerfile of the official Alpine image, in nats-io/nats-docker.
-//! - kind: the release's `.sha256sum` files, as quoted identically by several unrelated projects.
-//! - kine, apiextensions-apiserver, and etcdutl for an etcd that the user installed: the release's checksum file, which kab
-//!   reads at each download.
-//! - Node images: the release notes of kind v0.33.0.
+//! - Node images: the release notes of kind v0.33.0, and for 1.38 the default in the source of v0.34.0.
+//!
+//! For a file without a digest here, kab reads the release's checksum file at each download.
 //!
 //! To update a version, change it here and in `harness/lab/controlplane/` (see its README). Take
 //! the digests from the same sources, or from etcd's SHA256SUMS and
@@ -29,11 +28,7 @@ const NATS_DIGESTS: Digests = [
     "8ce448e40add804c5ed7be3fffe6d0e821d62afe4206c3241dad5c1266434d93",
 ];
 
-pub(super) const KIND_VERSION: &str = "v0.33.0";
-const KIND_DIGESTS: Digests = [
-    "aee6151561422756b764a4ae28e7f44cda5af5a9eead3cc9985112b1de8d8e0d",
-    "20022bee6cfcd5086cb7234d218e3454e6090022f2a8f55d1fa7fcf42c3867a2",
-];
+pub(super) const KIND_VERSION: &str = "v0.34.0";
 
 pub(super) const KINE_VERSION: &str = "v0.18.0";
 
@@ -51,20 +46,20 @@ pub struct Release {
 }
 
 /// One release of each minor version that kab supports, the oldest first.
-pub const RELEASES: [Release; 4] = [
+pub const RELEASES: [Release; 5] = [
     Release {
-        kubernetes: "v1.34.4",
-        etcd: "v3.6.5",
+        kubernetes: "v1.34.5",
+        etcd: "v3.6.18",
         node_image: "kindest/node:v1.34.11@sha256:44e222ee2132dab25ff87301682f89eb82c7880ea3a1bf543bfe9708fd08d67d",
     },
     Release {
-        kubernetes: "v1.35.11",
-        etcd: "v3.6.6",
+        kubernetes: "v1.35.12",
+        etcd: "v3.6.18",
         node_image: "kindest/node:v1.35.8@sha256:07b2536e30b803ed61d1677a79df6115f798ce64c80f9e22f6ed45afd09323c0",
     },
     Release {
-        kubernetes: "v1.36.3",
-        etcd: "v3.6.8",
+        kubernetes: "v1.36.8",
+        etcd: "v3.6.18",
         node_image: "kindest/node:v1.36.4@sha256:099e049362a1526b2db71494e1947aae99bd16290d7c895f2b7ea312e3cbfaed",
     },
     Release {
@@ -72,31 +67,20 @@ pub const RELEASES: [Release; 4] = [
         etcd: "v3.7.5",
         node_image: "kindest/node:v1.37.0@sha256:a1ed56cfb0e7b93589bdf97c8cd566405a265939e3620fc4f5de89adff580ae5",
     },
+    Release {
+        kubernetes: "v1.38.0",
+        etcd: "v3.7.5",
+        node_image: "kindest/node:v1.38.0@sha256:c5e78f4b27a62c386aa83d7eb06611c86cba355c32b4dfd0cd22cadeab894010",
+    },
 ];
 
-const DIGESTS: [(&str, Component, Digests); 12] = [
+const DIGESTS: [(&str, Component, Digests); 10] = [
     (
-        "v3.6.5",
+        "v3.6.18",
         Etcd,
         [
-            "66bad39ed920f6fc15fd74adcb8bfd38ba9a6412f8c7852d09eb11670e88cac3",
-            "7010161787077b07de29b15b76825ceacbbcedcb77fe2e6832f509be102cab6b",
-        ],
-    ),
-    (
-        "v3.6.6",
-        Etcd,
-        [
-            "887afaa4a99f22d802ccdfbe65730a5e79aa5c9ce2c8799c67e9d804c50ecedb",
-            "8a15f5427c111ff4692753682374970fb68878401d946c2c28bdad6857db652f",
-        ],
-    ),
-    (
-        "v3.6.8",
-        Etcd,
-        [
-            "cf9cfe91a4856cb90eed9c99e6aee4b708db2c7888b88a6f116281f04b0ea693",
-            "438f56a700d17ce761510a3e63e6fa5c1d587b2dd4d7a22c179c09a649366760",
+            "3482439e0971c6f538b477356fc86825c3a792d2a8d5e67b15550b552e35f3cb",
+            "99804bec39d07ab315e28e37c0428d6da995908d81b8a21a5cfd91b2f3a5c577",
         ],
     ),
     (
@@ -108,51 +92,51 @@ const DIGESTS: [(&str, Component, Digests); 12] = [
         ],
     ),
     (
-        "v1.34.4",
+        "v1.34.5",
         Apiserver,
         [
-            "9da2739e1cb9981986e181e9104be1863ef1d54c497e3c0232b41e1171582180",
-            "6920f4b3e83521bc0fa591eb266f462c3c95b2a681f39aa6fea3daf6141882fe",
+            "e3d32f6785528ced1c20ab7381d8b85208688bf12c08e304b6fdc80c1e421120",
+            "53b7d1933f8184ebfdd4c446ec009c29576e6d1da3a4b8549977a79e7a573cd3",
         ],
     ),
     (
-        "v1.34.4",
+        "v1.34.5",
         ControllerManager,
         [
-            "089a7b944b1cd46f5e61d12dfe27ff769ebb6c11a1d671cfaae140a4174c039d",
-            "9c44a983b516eb5741aa1cf9d5c38a0180893fb17bd464bf2f03c84ce000a29d",
+            "c787ede1ebbed796ea8a5475705ca092c98dd17e86967bd64813503d12ac6518",
+            "d8bc82a3009056b0a2a713ac6c224e60fabdeff3fd547322d540a85ee52e61c9",
         ],
     ),
     (
-        "v1.35.11",
+        "v1.35.12",
         Apiserver,
         [
-            "3998b421beaab9cba4ab8146f9e761ac371a76d974a0aa6334aaac1fe0b9957e",
-            "c4359ac5cf19bbe20470f39f598a2677bcf2cd3317f6ce2ef4c6497b7dae16a8",
+            "57d75da7387441efaef8ccd590da49d15631743c194cd1898f72072260dab9a7",
+            "9d75538b46472a6f6496a145a31251908ad00b9fcddf3ba715a7947ca70b27a8",
         ],
     ),
     (
-        "v1.35.11",
+        "v1.35.12",
         ControllerManager,
         [
-            "0874e38ed7d21d1fc4fabf9d8cad02f34ebf0481dc58e189a0f7b201efe9e7b8",
-            "f8e584f22cc253c74ed578cd7c87b38182c80c320f9b9026f8f5dff7f37f0e57",
+            "c2675eef59704cb567105c51c3a83299aa330578dd6a48526d5749f726e117dc",
+            "8b82c9e6525b5ab3bd603c1bbe3f0c9eabdf55416a5bf1873cb10d4159fe0dc3",
         ],
     ),
     (
-        "v1.36.3",
+        "v1.36.8",
         Apiserver,
         [
-            "1f217d397234a6d065da663c6e086fdb02c0f0de97a0758ff3e6f3956f4ef8ab",
-            "16001b9d35d23634c361a1e2b7b0fc7abe186984af697ef7a869c8c8cded78b7",
+            "d2a2d144a856a4cba0fdd1e590f22428103699df538c6dd56c9054c4369e95ee",
+            "44a0b659a75972ecdf6700b589091d77c921c76b0ef752bae19577504b290514",
         ],
     ),
     (
-        "v1.36.3",
+        "v1.36.8",
         ControllerManager,
         [
-            "7edfe976d5a06c7a702d653e914095f4a732a04bb2139115b6a6eba6a9b781c7",
-            "27868a5c822824945b93f2d8a724a5dcd99affc68b47230ae766bff8795bbb84",
+            "ab956130a9abbd208c3d826844286f55dd66a0800e0ca2ad9c97a596e30cd02d",
+            "fd9ffd3e268b06c3cf403e15e27ada9a947a3c8f6f6e770234abf9352486fc7f",
         ],
     ),
     (
@@ -174,8 +158,8 @@ const DIGESTS: [(&str, Component, Digests); 12] = [
 ];
 
 impl Release {
-    /// The newest supported release.
-    pub const DEFAULT: Self = RELEASES[RELEASES.len() - 1];
+    /// The newest release whose digests are pinned. The published results are from it.
+    pub const DEFAULT: Self = RELEASES[3];
 
     /// Looks up a release by its minor version, such as `1.34`.
     pub fn of(minor: &str) -> Option<Self> {
@@ -197,32 +181,24 @@ impl Release {
     }
 }
 
-/// Returns the release file of `component` for `arch`, if its digest is pinned.
-pub(super) fn pin(release: Release, component: Component, arch: &str) -> Option<ReleaseFile> {
-    let (name, version) = (component.name(), release.version(component));
-    let checksum = component_digest(component, version, arch)?;
-    Some(match component {
-        Etcd => in_etcd_archive(name, version, arch, checksum),
+/// Returns the release file of `component`. `arch` is Go's name of the CPU architecture, here and below.
+pub(super) fn pin(release: Release, component: Component, arch: &str) -> ReleaseFile {
+    let name = component.name();
+    let version = release.version(component);
+    match component {
+        Etcd => in_etcd_archive(name, version, arch),
         Apiserver | ControllerManager => {
-            let path = format!("{version}/bin/linux/{arch}/{name}");
-            ReleaseFile { name, site: Site::KUBERNETES, path, checksum, content: Content::Binary }
+            of_kubernetes(name, version, arch, component_digest(component, version, arch))
         }
-    })
+    }
 }
 
-/// Returns the release archive of etcd `version` that contains etcdutl. `arch` is Go's name of the
-/// CPU architecture, here and below.
 pub(super) fn etcdutl(version: &str, arch: &str) -> ReleaseFile {
-    let checksum = component_digest(Etcd, version, arch)
-        .unwrap_or_else(|| Checksum::ListedIn(format!("{version}/SHA256SUMS")));
-    in_etcd_archive("etcdutl", version, arch, checksum)
+    in_etcd_archive("etcdutl", version, arch)
 }
 
 pub(super) fn apiextensions(version: &str, arch: &str) -> ReleaseFile {
-    let name = kab_evidence::process::AGGREGATED_APISERVER;
-    let path = format!("{version}/bin/linux/{arch}/{name}");
-    let checksum = Checksum::ListedIn(format!("{path}.sha256"));
-    ReleaseFile { name, site: Site::KUBERNETES, path, checksum, content: Content::Binary }
+    of_kubernetes(kab_evidence::process::AGGREGATED_APISERVER, version, arch, None)
 }
 
 pub(super) fn nats(arch: &str) -> ReleaseFile {
@@ -239,8 +215,7 @@ pub(super) fn nats(arch: &str) -> ReleaseFile {
 
 pub(super) fn kind(arch: &str) -> ReleaseFile {
     let path = format!("{KIND_VERSION}/kind-linux-{arch}");
-    let checksum = digest(KIND_DIGESTS, arch)
-        .unwrap_or_else(|| Checksum::ListedIn(format!("{path}.sha256sum")));
+    let checksum = Checksum::ListedIn(format!("{path}.sha256sum"));
     ReleaseFile { name: "kind", site: Site::KIND, path, checksum, content: Content::Binary }
 }
 
@@ -250,12 +225,20 @@ pub(super) fn kine(arch: &str) -> ReleaseFile {
     ReleaseFile { name: "kine", site: Site::KINE, path, checksum, content: Content::Binary }
 }
 
-fn in_etcd_archive(
+fn of_kubernetes(
     name: &'static str,
     version: &str,
     arch: &str,
-    checksum: Checksum,
+    pinned: Option<Checksum>,
 ) -> ReleaseFile {
+    let path = format!("{version}/bin/linux/{arch}/{name}");
+    let checksum = pinned.unwrap_or_else(|| Checksum::ListedIn(format!("{path}.sha256")));
+    ReleaseFile { name, site: Site::KUBERNETES, path, checksum, content: Content::Binary }
+}
+
+fn in_etcd_archive(name: &'static str, version: &str, arch: &str) -> ReleaseFile {
+    let checksum = component_digest(Etcd, version, arch)
+        .unwrap_or_else(|| Checksum::ListedIn(format!("{version}/SHA256SUMS")));
     let folder = format!("etcd-{version}-linux-{arch}");
     let path = format!("{version}/{folder}.tar.gz");
     let content = Content::Member(format!("{folder}/{name}"));
@@ -277,23 +260,43 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_release_has_a_digest_of_its_own_for_each_file() {
-        let mut seen = std::collections::BTreeSet::new();
-        for release in RELEASES {
+    fn each_file_up_to_the_default_release_has_a_digest_of_its_own() {
+        let mut paths_by_digest = std::collections::BTreeMap::new();
+        let default = RELEASES.iter().position(|release| *release == Release::DEFAULT).unwrap();
+        for release in &RELEASES[..=default] {
             for component in [Etcd, Apiserver, ControllerManager] {
                 for arch in ["amd64", "arm64"] {
-                    let pin = pin(release, component, arch).unwrap();
+                    let pin = pin(*release, component, arch);
                     let version = release.version(component);
                     assert!(pin.path.contains(arch) && pin.path.starts_with(version));
                     let Checksum::Pinned(sha256) = pin.checksum else { panic!("{pin:?}") };
                     assert_eq!(sha256.len(), 64);
                     assert!(sha256.bytes().all(|b| b.is_ascii_hexdigit()));
-                    assert!(seen.insert(sha256), "{component} {version} repeats a digest");
+                    let first = paths_by_digest.entry(sha256).or_insert_with(|| pin.path.clone());
+                    assert_eq!(*first, pin.path, "two files have the same digest");
                 }
-                assert_eq!(pin(release, component, "riscv64"), None);
             }
         }
-        assert_eq!(seen.len(), 2 * DIGESTS.len());
+        assert_eq!(paths_by_digest.len(), 2 * DIGESTS.len());
+    }
+
+    #[test]
+    fn a_file_without_a_pinned_digest_is_checked_against_the_release_s_checksum_file() {
+        let checksum =
+            |minor, component, arch| pin(Release::of(minor).unwrap(), component, arch).checksum;
+        let listed_in = |path: &str| Checksum::ListedIn(path.to_owned());
+        assert_eq!(
+            checksum("1.38", Apiserver, "amd64"),
+            listed_in("v1.38.0/bin/linux/amd64/kube-apiserver.sha256")
+        );
+        assert_eq!(checksum("1.37", Etcd, "s390x"), listed_in("v3.7.5/SHA256SUMS"));
+    }
+
+    #[test]
+    fn the_node_image_is_built_for_the_default_release() {
+        let script = include_str!("../../../../kind-config/node-image/build-node-image.sh");
+        let minor = minor_version(Release::DEFAULT.kubernetes);
+        assert!(script.contains(&format!("controlplane/{minor}/go.mod")));
     }
 
     #[test]
@@ -301,9 +304,10 @@ mod tests {
         let etcd = |kubernetes: &str, minor: &str| {
             Some(Release::of(kubernetes).unwrap().with_etcd(minor)?.etcd)
         };
-        assert_eq!(etcd("1.37", "3.6"), Some("v3.6.8"));
-        assert_eq!(etcd("1.34", "3.6"), Some("v3.6.5"));
+        assert_eq!(etcd("1.37", "3.6"), Some("v3.6.18"));
+        assert_eq!(etcd("1.34", "3.6"), Some("v3.6.18"));
         assert_eq!(etcd("1.36", "3.7"), Some("v3.7.5"));
+        assert_eq!(etcd("1.38", "3.7"), Some("v3.7.5"));
         assert_eq!(etcd("1.36", "3.4"), None);
     }
 }

@@ -14,7 +14,7 @@ fn all_files() -> Vec<ReleaseFile> {
     for (arch, rust_name) in [("amd64", "x86_64"), ("arm64", "aarch64")] {
         for release in RELEASES {
             let components = [Etcd, Apiserver, ControllerManager];
-            files.extend(components.map(|component| pins::pin(release, component, arch).unwrap()));
+            files.extend(components.map(|component| pins::pin(release, component, arch)));
             files.push(pins::etcdutl(release.etcd, arch));
             files.push(pins::apiextensions(release.kubernetes, arch));
         }

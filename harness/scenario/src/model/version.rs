@@ -20,11 +20,14 @@ pub enum Minor {
     /// Kubernetes 1.37.
     #[serde(rename = "1.37")]
     V37,
+    /// Kubernetes 1.38.
+    #[serde(rename = "1.38")]
+    V38,
 }
 
 impl Minor {
     /// Oldest first.
-    pub const ALL: [Self; 4] = [Self::V34, Self::V35, Self::V36, Self::V37];
+    pub const ALL: [Self; 5] = [Self::V34, Self::V35, Self::V36, Self::V37, Self::V38];
 
     /// Returns the version as text, such as `1.34`.
     pub const fn name(self) -> &'static str {
@@ -33,6 +36,7 @@ impl Minor {
             Self::V35 => "1.35",
             Self::V36 => "1.36",
             Self::V37 => "1.37",
+            Self::V38 => "1.38",
         }
     }
 

@@ -123,7 +123,7 @@ impl Finder {
             kubebuilder_assets: self.kubebuilder_assets.as_deref(),
             search_path: &self.search_path,
             cache: Cache::new(&self.cache, release),
-            release: pin(release, component, ARCH),
+            release: Some(pin(release, component, ARCH)),
             mirrors: &self.mirrors,
             retry: self.retry,
             builds: builds.collect(),

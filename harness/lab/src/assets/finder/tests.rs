@@ -68,11 +68,11 @@ impl Fixture {
     }
 }
 
-const ETCD: &str = "echo 'etcd Version: 3.6.8'; echo 'Git SHA: x'";
+const ETCD: &str = "echo 'etcd Version: 3.6.18'; echo 'Git SHA: x'";
 const MULTI: &str = r#"
 case "$1 $2" in
-    "etcd --version") echo 'etcd Version: 3.6.8' ;;
-    "kube-apiserver --version") echo 'Kubernetes v1.36.3' ;;
+    "etcd --version") echo 'etcd Version: 3.6.18' ;;
+    "kube-apiserver --version") echo 'Kubernetes v1.36.8' ;;
     *) echo 'usage: ...' >&2; exit 2 ;;
 esac"#;
 
@@ -81,7 +81,7 @@ fn given_paths_come_first_then_kubebuilder_then_path() {
     let mut fixture = Fixture::new();
     fixture.script("path/etcd", ETCD);
     let found = fixture.find(&Silent).unwrap();
-    assert_eq!((found.origin.as_str(), found.version.as_str()), ("found on PATH", "v3.6.8"));
+    assert_eq!((found.origin.as_str(), found.version.as_str()), ("found on PATH", "v3.6.18"));
     assert_eq!(found.sha256, hex(&Sha256::digest(fs::read(&found.program).unwrap())));
     fixture.script("kubebuilder/etcd", ETCD);
     assert_eq!(fixture.find(&Silent).unwrap().origin, "found on KUBEBUILDER_ASSETS");
@@ -96,7 +96,7 @@ fn a_shim_of_a_version_manager_keeps_its_name_and_is_asked_each_time() {
     let manager = fixture.script("manager", r#"[ "${0##*/}" = etcd ] && . "$0.version""#);
     let shim = fixture.root.path().join("path/etcd");
     std::os::unix::fs::symlink(manager, &shim).unwrap();
-    for version in ["3.6.8", "3.5.21"] {
+    for version in ["3.6.18", "3.5.21"] {
         fixture.script("path/etcd.version", &format!("echo 'etcd Version: {version}'"));
         let found = fixture.find(&Silent).unwrap();
         assert_eq!((found.program, found.version), (shim.clone(), format!("v{version}")));
@@ -110,7 +110,7 @@ fn one_program_can_be_given_for_all() {
     let assets = fixture.finder.find(false, &Silent).unwrap();
     assert_eq!(assets.etcd.leading_args, ["etcd"]);
     assert_eq!(assets.apiserver.leading_args, ["kube-apiserver"]);
-    assert_eq!(assets.apiserver.version, "v1.36.3");
+    assert_eq!(assets.apiserver.version, "v1.36.8");
     let error = fixture.finder.find(true, &Silent).unwrap_err().to_string();
     assert!(error.contains("kube-controller-manager") && error.contains("usage: ..."), "{error}");
 }
@@ -125,7 +125,7 @@ fn unusable_given_path_is_an_error() {
     fs::write(&plain, "").unwrap();
     fixture.finder.given = vec![plain];
     assert!(fixture.find(&Silent).unwrap_err().to_string().contains("not an executable file"));
-    fixture.finder.given = vec![fixture.script("given/etcd", "echo 'Kubernetes v1.36.3'")];
+    fixture.finder.given = vec![fixture.script("given/etcd", "echo 'Kubernetes v1.36.8'")];
     assert!(matches!(fixture.find(&Silent), Err(AssetError::Given { .. })));
 
     // A folder without the binary is not an error.
@@ -165,7 +165,7 @@ fn skips_or_rejects_old_version() {
     assert_eq!(fixture.find(&Silent).unwrap().version, "v3.4.23");
     fixture.finder.features = vec![Feature::NoFsync];
     let progress = Collected::default();
-    assert_eq!(fixture.find(&progress).unwrap().version, "v3.6.8");
+    assert_eq!(fixture.find(&progress).unwrap().version, "v3.6.18");
     let first = &progress.messages()[0];
     assert!(first.contains("version v3.4.23 is too old, kab needs 3.5 or later"), "{first}");
     fixture.finder.given = vec![old];
@@ -189,7 +189,7 @@ fn uses_untested_version_with_notice() {
     fixture.script("path/etcd", "echo 'etcd Version: 3.5.21'");
     let progress = Collected::default();
     assert_eq!(fixture.find(&progress).unwrap().version, "v3.5.21");
-    assert!(progress.messages()[1].contains("tested with v3.6.8"), "{progress:?}");
+    assert!(progress.messages()[1].contains("tested with v3.6.18"), "{progress:?}");
     fixture.script("path/etcd", "echo 'etcd Version: 3.6.1'");
     let progress = Collected::default();
     fixture.find(&progress).unwrap();
@@ -361,7 +361,7 @@ fn exact_rejects_other_minor_version() {
     let progress = Collected::default();
     assert!(fixture.find(&progress).is_err());
     let messages = progress.messages().join("\n");
-    assert!(messages.contains("it is version v3.6.8, not 3.7"), "{messages}");
+    assert!(messages.contains("it is version v3.6.18, not 3.7"), "{messages}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-# A tag such as v0.3.0 makes a release: a static program for each architecture, an image, and the Helm chart.
+# A tag such as v0.4.0 makes a release: a static program for each architecture, an image, and the Helm chart.
 # Every step calls a script of this repository, which also runs on a developer's machine.
 name: Release
 on:

@@ -88,9 +88,11 @@ fn rounds_of_the_first_version_resume_with_a_warning() {
 }
 
 #[test]
-fn rounds_of_the_second_version_resume_too() {
-    let sandbox = with_second_round(|record| record["kabVersion"] = "0.2.0".into());
-    kab(&sandbox, &["resume", "run"], 0);
+fn rounds_of_the_later_versions_resume_too() {
+    for version in ["0.2.0", "0.3.0"] {
+        let sandbox = with_second_round(|record| record["kabVersion"] = version.into());
+        kab(&sandbox, &["resume", "run"], 0);
+    }
 }
 
 #[test]

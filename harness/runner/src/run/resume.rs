@@ -22,7 +22,7 @@ use crate::stop::Stop;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// This version resumes the runs of these without `--force`.
-const COMPATIBLE_VERSIONS: [&str; 3] = ["0.1.0", "0.2.0", VERSION];
+const COMPATIBLE_VERSIONS: [&str; 4] = ["0.1.0", "0.2.0", "0.3.0", VERSION];
 
 /// An unfinished run, locked against other kab processes.
 #[derive(Debug)]

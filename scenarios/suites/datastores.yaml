@@ -45,9 +45,8 @@ spec:
               question=While clients create objects, kab kills etcd or kine with SIGKILL and restarts it, and then
               the API server. Are all acknowledged creates stored? SQLite runs inside kine, and crashes with it.
               PostgreSQL and NATS keep running. The kernel's page cache survives, so this tests neither fsync
-              nor a power failure. The crashes are at 3 s and 9 s. A write that is sent later and then missing has
-              another cause, and kine v0.17.6 on PostgreSQL has lost creates without any fault.
+              nor a power failure.
             - >-
               claims.acknowledged-writes-are-lost.statement=After a crash of etcd or kine, but not of PostgreSQL or NATS,
-              some acknowledged writes are missing. kine v0.17.6 on PostgreSQL also loses creates without a crash.
+              some acknowledged writes are missing.
         - { scenario: no-consumer-semantics, systems: [hardened] }

@@ -20,9 +20,9 @@ spec:
         server down
       url: https://github.com/kubernetes/kubernetes/issues/116903
   mitigation: >-
-    Alert on `apiserver_terminated_watchers_total`. This result and that alert hold up to Kubernetes 1.37; the
-    source code of 1.38 pauses such watchers instead, which kab has not tested. Read each watch in a task that does
-    nothing else, with a queue behind it; kab has not tested that either.
+    Alert on `apiserver_terminated_watchers_total`. Kubernetes 1.38 pauses such watchers instead, for as long as its cache
+    has their events, so alert there on `apiserver_watch_cache_watcher_stalls_total`, too. Read each watch in a task that does
+    nothing else, with a queue behind it; kab has not tested that.
   impact: delay
   affects: { when: watchers can hang or become too slow }
   picture:
@@ -87,7 +87,9 @@ spec:
       otherwise: Healthy watchers stay connected, and receive every event.
       problem: confirmed
       where: { stopsReadingAfter: 0s }
-      needs: [many.server.watch.terminated > 0, healthy.openedWatchers == healthy.watchers]
+      needs: &some-are-too-slow
+        - many.server.watch.terminated > 0 || many.server.watch.stalled > 0
+        - healthy.openedWatchers == healthy.watchers
       confirmed: healthy.endedEarly > 0 || healthy.lost > 0
       refuted: healthy.endedEarly == 0 && healthy.delivered == healthy.expected
       expect: { naive: refuted }
@@ -97,7 +99,7 @@ spec:
       otherwise: Watchers that stop reading delay no event for healthy ones by more than 1 s.
       problem: confirmed
       where: { stopsReadingAfter: 0s }
-      needs: [many.server.watch.terminated > 0, healthy.openedWatchers == healthy.watchers]
+      needs: *some-are-too-slow
       # Other load on the machine must not count as the API server's effect.
       confirmed: >-
         many.watched.lag.max > none.watched.lag.max + duration("1s")
@@ -105,7 +107,7 @@ spec:
       # No baseline here: one slow event in it would hide a delay of more than 1 s.
       refuted: many.watched.lag.max <= duration("1s")
       threshold: >-
-        Kubernetes' objective for a write. A shorter delay is intended: the watch cache waits up to
+        Kubernetes' objective for a write. A shorter delay is intended: up to Kubernetes 1.37, the watch cache waits up to
         100 ms for slow watchers before it sends the next event.
 
     - id: readers-are-left-alone

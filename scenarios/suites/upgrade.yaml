@@ -15,6 +15,9 @@ spec:
       run:
         - { scenario: entity-count-cost }
         - { scenario: pagination-expiry }
+    - title: Watch storms
+      run:
+        - { scenario: slow-consumer-eviction }
     - title: Conflict rates
       run:
         - { scenario: stale-reads }

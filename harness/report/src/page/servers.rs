@@ -82,7 +82,7 @@ fn rows() -> Vec<(String, RowFormatter)> {
             rows.push((format!("{name}: {what}"), Box::new(move |s| source(s).and_then(value))));
         }
     }
-    let other: [(&str, Formatter<Servers>); 30] = [
+    let other: [(&str, Formatter<Servers>); _] = [
         ("requests for resources", |s| s.requests.as_ref().map(|r| grouped(r.total))),
         ("requests rejected with 429", |s| s.requests.as_ref().map(|r| grouped(r.too_many))),
         ("requests failed with 5xx", |s| s.requests.as_ref().map(|r| grouped(r.server_errors))),
@@ -120,6 +120,9 @@ fn rows() -> Vec<(String, RowFormatter)> {
         ("open watches, peak", |s| s.watch.as_ref().map(|w| grouped(w.open_peak))),
         ("watches closed because the client was too slow", |s| {
             s.watch.as_ref().map(|w| grouped(w.terminated))
+        }),
+        ("watches paused because the client was too slow", |s| {
+            s.watch.as_ref()?.stalled.map(grouped)
         }),
         ("watch events sent", |s| s.watch.as_ref().map(|w| grouped(w.events_sent))),
         ("watch cache: events received", |s| s.watch.as_ref().map(|w| grouped(w.events_received))),

@@ -47,6 +47,8 @@ pub const APISERVER: &[Metric] = &[
     // Watches: open streams, events sent, and streams closed because the client was too slow.
     plain("apiserver_longrunning_requests", &["verb", "resource"]),
     plain("apiserver_terminated_watchers_total", &["resource"]),
+    // Since 1.38, the watch cache pauses such a stream first.
+    plain("apiserver_watch_cache_watcher_stalls_total", &["resource"]),
     plain("apiserver_watch_events_total", &["resource"]),
     histogram("apiserver_watch_events_sizes", &["resource"]),
     // The watch cache. Its capacity limits how far back a watch can resume, and each initialization

@@ -179,6 +179,9 @@ pub struct WatchCache {
     /// Watches that the server ended because their reader was too slow.
     #[schemars(transform = Measure::Lower)]
     pub terminated: u64,
+    /// Times that the server paused a watch because its reader was too slow. Missing before Kubernetes 1.38.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stalled: Option<u64>,
     /// Events sent, over all watches.
     pub events_sent: u64,
     /// Events that the cache received from etcd.
@@ -368,6 +371,7 @@ fn watch(all: &SeriesStore, span: Span) -> Option<WatchCache> {
         events_sent: growth("apiserver_watch_events_total")?,
         open_peak: open.map(to_count)?,
         terminated: changed("apiserver_terminated_watchers_total"),
+        stalled: growth("apiserver_watch_cache_watcher_stalls_total"),
         initializations: growth("apiserver_watch_cache_initializations_total")?,
         capacity_changes: changed("watch_cache_capacity_increase_total")
             + changed("watch_cache_capacity_decrease_total"),

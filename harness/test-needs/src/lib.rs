@@ -66,7 +66,11 @@ const NEEDS: &[Need] = {
             "an engine that runs as root, and time for several kind clusters",
             OnRequest,
         ),
-        need("oldest", "time to download or build the oldest supported Kubernetes", OnRequest),
+        need(
+            "versions",
+            "time to download or build the oldest and the newest supported Kubernetes",
+            OnRequest,
+        ),
         need("prometheus", "`prometheus` and `promtool` on `PATH`, and several minutes", OnRequest),
         need("helm", "`helm` on `PATH`", OnRequest),
         need("kine", "time to download or build kine", OnRequest),

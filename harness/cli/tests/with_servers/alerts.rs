@@ -200,13 +200,13 @@ fn each_trouble_fires_its_alert(kubernetes: &str) {
     }
 }
 
-#[needs(prometheus)]
+#[needs(prometheus, versions)]
 #[test]
 fn each_trouble_fires_its_alert_on_the_newest_version() {
     each_trouble_fires_its_alert(RELEASES.last().unwrap().kubernetes);
 }
 
-#[needs(prometheus, oldest)]
+#[needs(prometheus, versions)]
 #[test]
 fn each_trouble_fires_its_alert_on_the_oldest_version() {
     each_trouble_fires_its_alert(RELEASES[0].kubernetes);

@@ -69,7 +69,9 @@ spec:
         as: admin
         path: "/api/v1/namespaces/{namespace}/pods?labelSelector=app.kubernetes.io%2Fversion%21%3D1.1.0"
         select: /items
+    # The writes race with the start and the end of each pod.
     - name: upgraded
+      chance: true
       load: { rate: 20/s, duration: 40s }
     - name: version
       parallel: true

@@ -55,7 +55,9 @@ spec:
           kind: Todo
           metadata: { name: due }
           spec: { message: buy milk, when: "2030-01-01T00:00:00Z" }
+    # The writes race with the start of the new pod, and with the update of its Service.
     - name: maintained
+      chance: true
       load: { rate: 20/s, duration: 30s, via: apiserver, deadline: 15s }
     - name: drained
       systems: [naive, hardened]

@@ -1,4 +1,3 @@
-# The suite in which reports/nightly-alarms.md plants large regressions.
 apiVersion: kab.dev/v1alpha1
 kind: Suite
 metadata: { name: loads, summary: "The same writes, for 10 s and for a minute." }

@@ -10,5 +10,6 @@ spec:
     - { name: write, load: { rate: 60/s, duration: 10s } }
     - { name: pause, parallel: true, after: 4s, wait: { until: elapsed, atMost: 100ms } }
     - { name: resume, parallel: true, after: 6s, wait: { until: elapsed, atMost: 100ms } }
+    - { name: stored, check: { stored: write } }
   claims:
     - { id: acknowledged, statement: Some writes are acknowledged., confirmed: write.ops.ok > 0, refuted: write.ops.ok == 0, problem: refuted }

@@ -18,9 +18,13 @@ spec:
       url: https://github.com/k3s-io/kine
     - says: kine v0.17.8 and v0.16.9 correct the revision that a create returns on SQLite and PostgreSQL
       url: https://github.com/k3s-io/kine/pull/858
+    - says: On NATS, kine keeps ten versions of each object by default
+      url: https://github.com/k3s-io/kine/blob/v0.18.0/examples/nats.md
     - says: etcd's client library can panic after a watch was cancelled
       url: https://github.com/etcd-io/etcd/issues/21969
-  mitigation: Use etcd if clients depend on the exact meaning of resourceVersion.
+  mitigation: >-
+    Do not run kine on NATS, because its watches can skip changes there, as reports/kine-on-nats.md shows.
+    For another violation, use etcd.
   noRemedy: Use etcd, which the scenario consistency tests.
   noBaseline: The scenario consistency tests PostgreSQL without kine.
   impact: dataLoss

@@ -45,7 +45,7 @@ spec:
               question=While clients create objects, kab kills etcd or kine with SIGKILL and restarts it, and then
               the API server. Are all acknowledged creates stored? SQLite runs inside kine, and crashes with it.
               PostgreSQL and NATS keep running. The kernel's page cache survives, so this tests neither fsync
-              nor a power failure.
+              nor a power failure. On NATS, kine v0.18.0 can hide a stored object from LISTs; see reports/kine-on-nats.md.
             - >-
               claims.acknowledged-writes-are-lost.statement=After a crash of etcd or kine, but not of PostgreSQL or NATS,
               some acknowledged writes are missing.

@@ -68,10 +68,14 @@ verdicts:
       run: published/no-consumer-semantics
       claim: twice-after-a-crash
       verdict: confirmed
-    - words: kine on PostgreSQL lost acknowledged creates
-      run: consistency/lost-creates
-      claim: creates-are-lost
+    - words: on NATS, watches skipped changes
+      run: consistency/consistency-kine
+      claim: history-is-violated
       verdict: confirmed
+    - words: was consistent on SQLite and PostgreSQL
+      run: consistency/consistency-kine
+      claim: history-is-violated
+      verdict: refuted
     - words: and streamed lists did not
       run: published/rolling-restart-storm
       claim: a-server-runs-out
@@ -143,10 +147,14 @@ verdicts:
       run: consistency/consistency-finalizers
       claim: a-finalizer-is-ignored
       verdict: confirmed
-    - words: can acknowledge a create that it never stores
+    - words: lets a watch skip changes
+      run: consistency/consistency-kine
+      claim: history-is-violated
+      verdict: confirmed
+    - words: which v0.17.8 and v0.16.9 fix
       run: consistency/lost-creates
       claim: creates-are-lost
-      verdict: confirmed
+      verdict: refuted
     - words: no other violation of consistency
       run: consistency/consistency-etcd
       claim: history-is-violated

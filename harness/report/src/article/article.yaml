@@ -83,8 +83,8 @@ sections:
           **The operator framework kopf 1.45.2 has [two bugs that leave an object unfinished](../../reports/public-operators.md).** If the operator is killed between marking a change as handled and writing the status, it never writes that status.
           If it loses the response to adding its finalizer, it skips the object until the next event. We found no report of these, either.
       - text: >-
-          **kine v0.17.6 on PostgreSQL [can acknowledge a create that it never stores](../../reports/kine-lost-creates.md).** One slow `INSERT` beside another write is enough.
-          kine had fixed that before our runs, in v0.17.8 and v0.16.9. k3s can use kine instead of etcd, but none of its final releases had this bug.
+          **kine v0.18.0, which can replace etcd, [lets a watch skip changes](../../reports/kine-on-nats.md) if it stores the objects in NATS.** We found two causes, and no report of either. On PostgreSQL, four
+          earlier releases [could lose a create](../../reports/kine-lost-creates.md), which v0.17.8 and v0.16.9 fix. No final release of k3s had that bug.
       - text: >-
           On etcd, we found [no other violation of consistency](../../reports/consistency/consistency-etcd/report.md) while we killed, paused and disconnected servers. The risks below are no bugs, but follow from the design of Kubernetes.
 

@@ -647,8 +647,8 @@ needs:
     plain: { cell: hardened, metIf: { history-is-violated: refuted } }
     yes: >-
       On etcd, {plain} violations in {plain:record.ops.checked} responses under {plain:record.faults.effective} faults,
-      each injected once for 3 s. During faults, writes can stall for seconds. With kine, which k3s uses instead of etcd,
-      a separate run found violations.
+      each injected once for 3 s. During faults, writes can stall for seconds. With kine instead of etcd,
+      a separate run found violations on NATS, but none on SQLite or PostgreSQL.
     no: "Violations in {plain:record.ops.checked} responses under {plain:record.faults.effective} faults: {plain}."
     baseline:
       test: { cell: conventional, metIf: { history-is-violated: refuted } }

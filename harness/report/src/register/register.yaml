@@ -240,7 +240,7 @@ alternatives:
     measured: Yes, in `own-api-server`, with the stock server and a second etcd. Not with your own code or database.
   - name: kine, with SQL or NATS instead of etcd
     removes: Only etcd's quota. The API server, and so every other risk, stays the same.
-    measured: Not the quota. In `suite:consistency`, kine on PostgreSQL lost acknowledged creates. That was a bug of v0.17.6, which v0.17.8 fixes.
+    measured: Not the quota. In `suite:consistency`, kine v0.18.0 was consistent on SQLite and PostgreSQL, but on NATS, watches skipped changes.
 
 warnings:
   apply-after-version-removal: Check `managed-fields`.

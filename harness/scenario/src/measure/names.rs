@@ -63,9 +63,8 @@ const SERVER_LISTS: Kind = Group(&[
     ("read", Int), ("returned", Int),
 ]);
 const SERVER_WATCH: Kind = Group(&[
-    ("openPeak", Int), ("terminated", Directed(Lower, &Int)), ("stalled", Int),
-    ("eventsSent", Int), ("eventsReceived", Int), ("initializations", Int),
-    ("capacityChanges", Int),
+    ("openPeak", Int), ("terminated", Directed(Lower, &Int)), ("stalled", Int), ("eventsSent", Int),
+    ("eventsReceived", Int), ("initializations", Int), ("capacityChanges", Int),
 ]);
 const SERVER_DB: Kind = Group(&[
     ("size", Directed(Lower, &Bytes)), ("growth", Directed(Lower, &Bytes)),

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: slow-consumer-eviction
-  title: Up to Kubernetes 1.37, the API server disconnects watchers that stop reading
+  title: The API server disconnects watchers that stop reading
   summary: What happens to watchers that stop reading, and do healthy ones notice?
 spec:
   risk: slow-consumer-eviction
@@ -24,7 +24,7 @@ spec:
     has their events, so alert there on `apiserver_watch_cache_watcher_stalls_total`, too. Read each watch in a task that does
     nothing else, with a queue behind it; kab has not tested that.
   impact: delay
-  affects: { when: watchers can hang or become too slow }
+  affects: { when: "watchers can hang or become too slow, above all up to Kubernetes 1.37" }
   picture:
     shows: Some watchers stop reading while objects keep changing. Five others keep reading.
     setups:

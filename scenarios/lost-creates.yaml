@@ -29,7 +29,7 @@ spec:
     shows: Eight clients create objects, while kab briefly pauses processes of the database.
     note: The pauses provoke a known bug, so the rate of a loss says nothing about production.
     setups:
-      - { label: Kubernetes on kine and PostgreSQL }
+      - { label: Kubernetes }
       - { label: PostgreSQL without kine, in: conventional }
     bars: [{ label: Acknowledged creates that were lost, value: record.anomalies.lostWrite, harm: above 0 }]
   tier: nightly

@@ -23,7 +23,7 @@ spec:
             # An overload can end the API server. It is started again.
             - toleratedExits=[apiserver]
             - "steps.creates.search.rate={from: 50/s, upTo: 6400/s, resolution: 0.3}"
-            - >-
+            - &four-setups >-
               picture.setups=[{label: etcd, where: {datastore: etcd}}, {label: kine on SQLite, where: {datastore: sqlite}},
               {label: kine on PostgreSQL, where: {datastore: postgres}}, {label: kine on NATS, where: {datastore: nats}}]
             - >-
@@ -49,4 +49,12 @@ spec:
             - >-
               claims.acknowledged-writes-are-lost.statement=After a crash of etcd or kine, but not of PostgreSQL or NATS,
               some acknowledged writes are missing.
+            - *four-setups
+            - >-
+              picture.shows=Clients create objects while kab kills etcd or kine, and then the API server. One client chooses
+              the names of its objects, and afterwards sends each create again.
+            - >-
+              picture.bars=[{label: Objects of that client that a LIST lacks, value: orders.attempts - storedOrders.count,
+              of: orders.attempts, harm: above 0}, {label: Acknowledged creates of the other clients that are lost,
+              value: before.stored.missing + write.stored.missing, of: before.stored.expected + write.stored.expected, harm: above 0}]
         - { scenario: no-consumer-semantics, systems: [hardened] }

@@ -325,8 +325,9 @@ fn a_panel_names_its_cell() {
     let with_axis =
         label(&|record| drop(record.cells[0].axes.insert("datastore".into(), "postgres".into())));
     assert_eq!(with_axis, "Kubernetes (kine on PostgreSQL)");
-    let with_kine =
-        label(&|record| record.conditions.versions = [("kine".into(), "v1 on NATS".into())].into());
+    let with_kine = label(&|record| {
+        record.conditions.versions = [("kine".into(), "v1 on NATS 2.15.4".into())].into();
+    });
     assert_eq!(with_kine, "Kubernetes (kine on NATS)");
     let with_other_name = label(&|record| {
         record.cells[0].axes.insert("database".into(), "sqlite".into());

@@ -68,6 +68,7 @@ fn kine(evaluation: &Evaluation, cell: &CellRecord) -> Option<String> {
     }
     // The versions are those of all cells together.
     let versions = &evaluation.record.conditions.versions;
-    let (_, database) = versions.get("kine")?.split_once(" on ")?;
+    // As in `v0.18.0 on NATS 2.15.4`.
+    let database = versions.get("kine")?.split(' ').nth(2)?;
     (is_kubernetes(cell) && !versions.contains_key("etcd")).then(|| format!("kine on {database}"))
 }

@@ -37,7 +37,7 @@ pub use attach::recover;
 pub use config::{Components, KindSpec, SHARED};
 pub use error::KindError;
 use network::IpFamily;
-pub use node::{NodeProcess, processes};
+pub use node::{NodeProcess, cpu_ticks, processes};
 
 /// A running kind cluster. It is deleted with its lab's folder.
 #[derive(Debug)]

@@ -79,3 +79,12 @@ pub fn processes(roots: &[u32]) -> Vec<NodeProcess> {
     };
     found.into_iter().filter_map(named).collect()
 }
+
+/// Returns the CPU time of all processes on the node whose init PID is `root`, in clock ticks.
+/// It includes those that have exited, unless the whole node has.
+pub fn cpu_ticks(root: u32) -> u64 {
+    let ticks = |(_, stat): (usize, &Stat)| {
+        stat.utime + stat.stime + u64::try_from(stat.cutime + stat.cstime).unwrap_or(0)
+    };
+    Table::read().below(&[root]).map(ticks).sum()
+}

@@ -78,14 +78,22 @@ impl ControlPlane {
         }
     }
 
+    /// Returns the id of the first process in each of the cluster's containers.
+    pub fn roots(&self) -> Vec<u32> {
+        match self {
+            Self::Local(_) => Vec::new(),
+            Self::Kind(kind) => kind.nodes().iter().map(|node| node.init.pid).collect(),
+            Self::ApiOnlyCluster(cluster) => cluster.pid.into_iter().collect(),
+        }
+    }
+
     /// Lists the processes in the cluster's containers, with their names as in a local cluster and
     /// their process ids on this machine.
     pub fn processes(&self) -> Vec<(String, u32)> {
-        let roots: Vec<_> = match self {
-            Self::Local(_) => return Vec::new(),
-            Self::Kind(kind) => kind.nodes().iter().map(|node| node.init.pid).collect(),
-            Self::ApiOnlyCluster(cluster) => cluster.pid.into_iter().collect(),
-        };
+        let roots = self.roots();
+        if roots.is_empty() {
+            return Vec::new();
+        }
         let named = processes(&roots).into_iter();
         named.filter_map(|process| Some((name(&process.command)?, process.pid))).collect()
     }

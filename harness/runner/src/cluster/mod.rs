@@ -11,7 +11,7 @@ mod node_processes;
 pub mod outages;
 pub mod restart;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
@@ -169,6 +169,8 @@ impl<'a> Cluster<'a> {
             }
         }
         let mut found = self.plane.as_ref().map(ControlPlane::processes).unwrap_or_default();
+        let roots = self.plane.iter().flat_map(ControlPlane::roots);
+        self.pids.add_nodes(roots, found.iter().map(|(_, pid)| *pid));
         let containers = self.servers.iter().flat_map(Servers::containers);
         let containers = containers.filter(|server| server.container().init.is_running());
         found.extend(
@@ -224,16 +226,42 @@ impl<'a> Cluster<'a> {
 
 /// The ids of the processes to sample, by name. Clones share the same list.
 #[derive(Debug, Clone, Default)]
-pub struct Pids(Arc<Mutex<BTreeMap<String, u32>>>);
+pub struct Pids {
+    named: Arc<Mutex<BTreeMap<String, u32>>>,
+    nodes: Arc<Mutex<NodePids>>,
+}
+
+/// The process ids of a cluster in containers.
+#[derive(Debug, Clone, Default)]
+pub struct NodePids {
+    /// The first process of each node.
+    pub roots: BTreeSet<u32>,
+    /// The sampled processes that run on a node, or did so.
+    pub members: BTreeSet<u32>,
+}
 
 impl Pids {
     /// Adds a process, and returns true if it is new.
     pub fn add(&self, name: &str, pid: u32) -> bool {
-        let mut pids = locked(&self.0);
+        let mut pids = locked(&self.named);
         pids.insert(name.to_owned(), pid) != Some(pid)
     }
 
     pub fn snapshot(&self) -> BTreeMap<String, u32> {
-        locked(&self.0).clone()
+        locked(&self.named).clone()
+    }
+
+    pub fn add_nodes(
+        &self,
+        roots: impl IntoIterator<Item = u32>,
+        members: impl IntoIterator<Item = u32>,
+    ) {
+        let mut nodes = locked(&self.nodes);
+        nodes.roots.extend(roots);
+        nodes.members.extend(members);
+    }
+
+    pub fn nodes(&self) -> NodePids {
+        locked(&self.nodes).clone()
     }
 }

@@ -13,6 +13,7 @@ use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::record::Pressure;
 use kab_evidence::series::Sample;
 use kab_lab::cgroup::throttled;
+use kab_lab::kind::cpu_ticks;
 use procfs::Current;
 
 mod cores;
@@ -40,6 +41,7 @@ pub struct Sampler {
     throttled: Duration,
     first: Host,
     own_first: BTreeMap<u32, f64>,
+    nodes_first: BTreeMap<u32, f64>,
 }
 
 impl Sampler {
@@ -48,6 +50,7 @@ impl Sampler {
         let trees = Arc::<Mutex<Trees>>::default();
         sample(&pids, &writer, &trees);
         let own_first = cpu_by_pid(&trees);
+        let nodes_first = cpu_by_node(&pids);
         let task = tokio::spawn({
             let (pids, writer, trees) = (pids.clone(), Arc::clone(&writer), Arc::clone(&trees));
             async move {
@@ -57,7 +60,8 @@ impl Sampler {
                 }
             }
         });
-        Self { task, pids, writer, trees, throttled: throttled(), first: Host::read(), own_first }
+        let (throttled, first) = (throttled(), Host::read());
+        Self { task, pids, writer, trees, throttled, first, own_first, nodes_first }
     }
 
     /// Samples once more, now.
@@ -67,18 +71,32 @@ impl Sampler {
 
     /// Stops sampling. Returns the machine's load since the start, and how long the cgroup's CPU
     /// limit throttled kab.
-    pub async fn stop(self) -> (Pressure, Duration) {
+    pub async fn stop(mut self) -> (Pressure, Duration) {
         self.task.abort();
         // Wait until the task has dropped its reference to the writer.
-        let _ = self.task.await;
+        let _ = (&mut self.task).await;
         sample(&self.pids, &self.writer, &self.trees);
-        let own: f64 = cpu_by_pid(&self.trees)
-            .iter()
-            .map(|(pid, cpu)| cpu - self.own_first.get(pid).copied().unwrap_or(0.0))
-            .sum();
+        let own = self.own_seconds();
         let throttled = throttled().saturating_sub(self.throttled);
         (Host::read().since(&self.first, own), throttled)
     }
+
+    /// Returns the CPU time that this run has used since the start. That includes all that runs on
+    /// its nodes, such as the programs that start a pod.
+    fn own_seconds(&self) -> f64 {
+        let members = self.pids.nodes().members;
+        let (on_nodes, elsewhere) =
+            cpu_by_pid(&self.trees).into_iter().partition(|(pid, _)| members.contains(pid));
+        let whole_nodes = increase(&self.nodes_first, &cpu_by_node(&self.pids));
+        // Of a node that has exited, only the samples remain.
+        increase(&self.own_first, &elsewhere)
+            + increase(&self.own_first, &on_nodes).max(whole_nodes)
+    }
+}
+
+/// Sums up how much each counter in `now` has risen since `first`.
+fn increase(first: &BTreeMap<u32, f64>, now: &BTreeMap<u32, f64>) -> f64 {
+    now.iter().map(|(pid, cpu)| (cpu - first.get(pid).unwrap_or(&0.0)).max(0.0)).sum()
 }
 
 /// kab itself is the parent of everything else that is sampled.
@@ -191,6 +209,11 @@ fn cpu_by_pid(trees: &Mutex<Trees>) -> BTreeMap<u32, f64> {
     trees.ticks().map(|(pid, ticks)| (pid, seconds(ticks))).collect()
 }
 
+/// Returns the CPU seconds of each node, by its first process.
+fn cpu_by_node(pids: &Pids) -> BTreeMap<u32, f64> {
+    pids.nodes().roots.into_iter().map(|root| (root, seconds(cpu_ticks(root)))).collect()
+}
+
 /// Clock ticks as seconds.
 fn seconds(ticks: u64) -> f64 {
     ticks as f64 / procfs::ticks_per_second() as f64
@@ -244,5 +267,40 @@ mod tests {
         server.wait().unwrap();
         let (pressure, _) = sampler.stop().await;
         assert!(pressure.own_cores > 0.0, "{pressure:?}");
+    }
+
+    #[tokio::test]
+    async fn all_work_on_a_node_counts_as_our_own_and_only_once() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let writer = Arc::new(JsonlWriter::append_to(file.path()).unwrap());
+        // The second line of `times` has the CPU time of the children, such as `0m0.41s 0m0.00s`.
+        let work = "read go; (i=0; while [ $i -lt 300000 ]; do i=$((i+1)); done); times; read end";
+        let mut node = Command::new("sh")
+            .args(["-c", work])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let [foreign, not_sampled, sampled] = std::array::from_fn(|_| Pids::default());
+        not_sampled.add_nodes([node.id()], []);
+        sampled.add_nodes([node.id()], [node.id()]);
+        sampled.add("server", node.id());
+        let samplers =
+            [foreign, not_sampled, sampled].map(|pids| Sampler::start(pids, Arc::clone(&writer)));
+        let mut input = node.stdin.take().unwrap();
+        writeln!(input, "go").unwrap();
+        let times = BufReader::new(node.stdout.take().unwrap()).lines().nth(1).unwrap().unwrap();
+        let parse = |time: &str| time.trim_start_matches("0m").trim_end_matches('s').parse::<f64>();
+        let used: f64 = times.split(' ').map(|time| parse(time).unwrap()).sum();
+        let shares = || {
+            samplers.each_ref().map(|sampler| {
+                sampler.read();
+                (sampler.own_seconds() / used).round()
+            })
+        };
+        assert_eq!(shares(), [0.0, 1.0, 1.0]);
+        drop(input);
+        node.wait().unwrap();
+        assert_eq!(shares(), [0.0, 0.0, 1.0]);
     }
 }

@@ -3,7 +3,7 @@
 //! Only the request span names its operation. It ends last, so its children come earlier in the
 //! file. Spans are therefore resolved after all files are read.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use super::{Interval, OpIndex};
 use crate::id::OpId;
@@ -100,8 +100,12 @@ impl Unresolved {
     /// Returns the spans of the operations in `index`, and the number of other spans.
     pub(super) fn resolve(self, index: &OpIndex) -> (Vec<ServerSpan>, u64) {
         let total = self.spans.len();
+        let ids: HashSet<_> = self.spans.iter().map(|span| (span.trace, span.id)).collect();
         let mut resolved: Vec<ServerSpan> = Vec::new();
         for ServerLine { trace, id, parent, layer, interval, .. } in self.spans {
+            // Since Kubernetes 1.38, an outgoing request has the name of an incoming one.
+            let is_outgoing = layer == Layer::Request && ids.contains(&(trace, parent));
+            let layer = if is_outgoing { Layer::Webhook } else { layer };
             let linked = self.links.get(&trace).copied();
             if let Some(trace) = linked.or_else(|| index.get(trace)) {
                 resolved.push(ServerSpan { trace, id, parent, layer, interval });
@@ -164,5 +168,19 @@ mod tests {
         let (resolved, others) = spans.resolve(&index);
         let of: Vec<(u32, u64)> = resolved.iter().map(|span| (span.trace, span.id)).collect();
         assert_eq!((of, others), (vec![(0, 3), (1, 2), (1, 1)], 2));
+    }
+
+    #[test]
+    fn a_request_within_a_request_is_the_call_of_a_webhook() {
+        let index: OpIndex = [OpId::new(1, 0)].into_iter().collect();
+        let mut spans = Unresolved::default();
+        // The names of Kubernetes 1.38. The parent of the last span is the client's.
+        for (id, parent, name) in
+            [(3, 2, "POST"), (2, 1, "Call validating webhook"), (1, 9, "POST /api/v1/secrets")]
+        {
+            spans.add(&index, line(1, None, id, parent, Layer::of(name)));
+        }
+        let layers: Vec<_> = spans.resolve(&index).0.iter().map(|span| span.layer).collect();
+        assert_eq!(layers, [Layer::Webhook, Layer::Webhook, Layer::Request]);
     }
 }

@@ -5,7 +5,7 @@ use crate::output::html::html;
 use crate::page::Page;
 
 /// Bytes of HTML for all optional parts of a page.
-const BUDGET: usize = 12_000;
+const BUDGET: usize = 9_000;
 
 type Remove = fn(&mut Page);
 
